@@ -218,3 +218,36 @@ def test_comparison_agrees_with_evaluating_every_packet(seed):
     # The changes to a chain that no rule calls have no example.
     found = compare_tables(old, new, removed=(), added=()).unexplained
     assert any(traffic.example for traffic in found.values()) == drops_more
+
+
+def limited(port, rate=5, target="ACCEPT"):
+    return f"-A services -p tcp --dport {port} -m limit --limit {rate}/second -j {target}\n"
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "status"),
+    [
+        (limited(25) + limited(26), limited(26) + limited(25), "passed"),
+        (limited(25), limited(26) + limited(25), "passed"),
+        (limited(25) + limited(26), limited(25) + limited(26, rate=1), "unverified"),
+        (limited(25) + limited(25), limited(25), "unverified"),
+        (limited("25:26"), limited(25) + limited(26), "unverified"),
+        (limited(25) + limited(26), limited(25), "failed"),
+    ],
+    ids=["reordered", "added", "lower rate", "one of two buckets", "other buckets", "removed"],
+)
+def test_rate_limits_of_separate_rules_remain_independent(check, old, new, status):
+    assert check(IPTABLES.replace(WEB, old), IPTABLES.replace(WEB, new)).status == status
+
+
+@pytest.mark.slow
+def test_bans_are_not_copied_for_each_port(monkeypatch):
+    rng = random.Random(1)
+    rules = [f"-A INPUT -s {IPv4Address(rng.randrange(11 << 24, 126 << 24))} -j DROP" for _ in range(1000)]
+    for port in range(2000, 2400):
+        client = f"-s 10.{port % 256}.{port // 256}.0/24" if port % 4 else "-m limit --limit 5/second"
+        rules.append(f"-A INPUT -p tcp --dport {port} {client} -j ACCEPT")
+    versions = [REPLIES.strip(), *rules], rules
+    old, new = (iptables_tables("iptables", ["-P INPUT DROP", *lines]) for lines in versions)
+    monkeypatch.setattr(packet_sets, "_MAX_STEPS", 1_000_000)
+    assert compare_tables(old, new, removed={2}, added=()).removed[2].is_ordinary

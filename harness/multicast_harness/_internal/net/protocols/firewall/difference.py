@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import sys
 from collections import defaultdict
-from collections.abc import Collection, Hashable, Iterator, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -38,6 +38,7 @@ from multicast_harness._internal.net.protocols.firewall.set_walk import (
     SetWalk,
     Step,
     changed_packets,
+    select_rules,
     side_effect,
 )
 
@@ -268,28 +269,26 @@ class _Traversal:
             self._segments.append(self._walk.pass_base(base.chain, base.chains, default))
         self.passed = self._sets.intersection(scope, *(segment.accepted for segment in self._segments))
 
-    def steps(self, packets: Packets) -> Iterator[Step]:
-        """Yield the rules that act on some of the packets."""
-        for segment in self._segments:
-            yield from self._walk.trace(segment, packets)
+    def steps(self, packets: Packets, is_wanted: Callable[[FirewallRule], bool]) -> Iterator[Step]:
+        """Yield the wanted rules that act on some of the packets."""
+        for segment in self._segments if packets else ():
+            yield from self._walk.trace(select_rules(segment, is_wanted), packets)
             packets = self._sets.intersection(packets, segment.accepted)
 
-    def by_line(self, packets: Packets) -> dict[int, Packets]:
-        """Return the parts of the packets that each line acts on."""
+    def by_line(self, packets: Packets, lines: Collection[int] | None = None) -> dict[int, Packets]:
+        """Return the parts of the packets that each of the lines (default: all lines) acts on."""
         found = defaultdict(list)
-        for step in self.steps(packets):
+        for step in self.steps(packets, lambda rule: lines is None or rule.line in lines):
             found[step.rule.line].append(step.packets)
         return {line: self._sets.union(*parts) for line, parts in found.items()}
 
     def side_effects(self, scope: Packets) -> dict[tuple[bool, History, Hashable], Packets]:
         """Return the packets of each side effect. The first part of a key is true if it records packets."""
         found = defaultdict(list)
-        for rule, packets, history in (
-            self.steps(scope) if scope and any(map(side_effect, self.rules)) else ()
-        ):
-            if (effect := side_effect(rule)) is not None and rule.effect is not Effect.DECIDES:
+        for rule, packets, history in self.steps(scope, lambda rule: side_effect(rule) is not None):
+            if rule.effect is not Effect.DECIDES:
                 records = rule.effect is Effect.RECORDS or not (rule.unknown_action or modified_fields(rule))
-                found[records, history, effect].append(packets)
+                found[records, history, side_effect(rule)].append(packets)
         return {key: self._sets.union(*parts) for key, parts in found.items()}
 
 
@@ -350,16 +349,15 @@ class _Comparison:
         sets, kept = self._sets, {rule.behaviour for rule in self._new.rules}
         rules = set(map(id, self._old.rules))  # this excludes the policies
         found, shadowed = [], {}
-        for rule, packets, _ in self._old.steps(self._dropped):
-            if id(rule) in rules and rule.action is not Action.DROP and rule.behaviour not in kept:
+        for rule, packets, _ in self._old.steps(self._dropped, lambda rule: rule.action is not Action.DROP):
+            if id(rule) in rules and rule.behaviour not in kept:
                 found.append(packets)
             elif rule.action is Action.ACCEPT and rule.conditions:
                 shadowed[id(rule)] = rule
         related = sets.union(*(self._matcher.superset(rule, frozenset()) for rule in shadowed.values()))
-        for rule, packets, _ in self._old.steps(sets.intersection(self._scope, related)):
-            if id(rule) in shadowed and not sets.intersection(
-                packets, self._new.passed, self._traffic.ordinary
-            ):
+        related = sets.intersection(self._scope, related)
+        for _, packets, _ in self._old.steps(related, lambda rule: id(rule) in shadowed):
+            if not sets.intersection(packets, self._new.passed, self._traffic.ordinary):
                 found.append(packets)
         return sets.intersection(sets.union(*found), self._dropped)
 
@@ -372,8 +370,7 @@ class _Comparison:
             return
         explained: list[Packets] = []
         for found, side, lines in ((result.removed, self._old, removed), (result.added, self._new, added)):
-            acting = side.by_line(differing) if lines else {}
-            changed = {line: packets for line, packets in acting.items() if line in lines}
+            changed = side.by_line(differing, lines) if lines else {}
             explained += changed.values()
             self._record(found, changed)
         if unexplained := self._if_possible(sets.difference(differing, sets.union(*explained))):

@@ -3,6 +3,9 @@
 A set is an interval decision diagram. Each node divides the values of one variable into intervals, and leads
 to another node for each interval. Equal nodes are shared, so two sets are equal if their numbers are equal.
 A variable is either a packet field, or any other key, which stands for a match whose result is unknown.
+
+An address has one level for each of its digits. Two long address lists that differ in one entry then share
+most of their nodes, as when each of many ports has its own clients and the same bans apply to all ports.
 """
 
 from __future__ import annotations
@@ -26,6 +29,8 @@ FIELDS = (
 )
 """The fields that can be variables, in the order of the diagrams. Unknown matches follow them."""
 
+_ADDRESS_DIGITS = {4: (8, 8, 8, 8), 6: (16, 8, 8, 16, 8, 8, 48, 8, 8)}
+"""The widths of an address's digits in bits. They are narrow where the entries of long lists usually differ."""
 _MAX_STEPS = 30_000_000
 """The number of intervals that all operations together may process, which takes about 30 s and 500 MB."""
 _COPIES_PER_STEP = 4
@@ -47,12 +52,23 @@ class _Node(NamedTuple):
     sets: tuple[Packets, ...]
 
 
+class _Digit(NamedTuple):
+    """The part of a field that one level tests. ``shift`` is the number of bits that later levels test."""
+
+    field: Field
+    shift: int = 0
+    width: int = 0
+
+
 class PacketSets:
     """Creates and combines sets of packets of one IP version. Each operation may raise TooComplexError."""
 
     def __init__(self, version: int = 4) -> None:
         self.version = version
-        self._levels: dict[Hashable, int] = {field: level for level, field in enumerate(FIELDS)}
+        self._digits = [digit for field in FIELDS for digit in _digits(field, version)]
+        self._levels: dict[Hashable, int] = {}
+        for level, digit in enumerate(self._digits):
+            self._levels.setdefault(digit.field, level)
         self._last: dict[Hashable, int] = dict.fromkeys(FIELDS, 0xFF)
         self._last |= dict.fromkeys((Field.SOURCE_PORT, Field.DESTINATION_PORT), 0xFFFF)
         self._last |= dict.fromkeys((Field.SOURCE, Field.DESTINATION), 2 ** (128 if version == 6 else 32) - 1)
@@ -80,7 +96,8 @@ class PacketSets:
             _append(ends, sets, end, ALL_PACKETS)
         if end < _END:
             _append(ends, sets, _END, NO_PACKETS)
-        return self._node(self._levels.setdefault(variable, len(self._levels)), ends, sets)
+        next_level = len(self._digits) + len(self._levels) - len(FIELDS)
+        return self._divide(self._levels.setdefault(variable, next_level), ends, sets)
 
     def intersection(self, *sets: Packets) -> Packets:
         """Return the packets that are in all sets."""
@@ -114,7 +131,7 @@ class PacketSets:
                 level, ends, sets = self._nodes[number]
                 if level in results:
                     known[number] = visit(sets[results[level]])
-                elif level >= len(FIELDS):
+                elif level >= len(self._digits):
                     known[number] = min(visit(sets[0]), visit(sets[1]))
                 else:
                     merged: tuple[list[int], list[Packets]] = [], []
@@ -135,27 +152,68 @@ class PacketSets:
             preferred = self.intersection(preferred, preference) or preferred
         chosen = {field: ranges[0] for field, ranges in next(self.regions(preferred)).items()}
         found = {}
-        while (node := self._nodes[packets]).level < len(FIELDS):
-            field = FIELDS[node.level]
-            index = bisect_left(node.ends, chosen.get(field, (0,))[0])
-            found[field], packets = chosen.get(field) or self._range(node, index), node.sets[index]
+        while field := self._first_field(packets):
+            value = chosen.get(field, (0,))[0]
+            values, packets = next(part for part in self._intervals(packets, field) if part[0][1] >= value)
+            found[field] = chosen.get(field) or values
         return found
 
     def regions(self, packets: Packets) -> Iterator[dict[Field, list[_Range]]]:
         """Divide a set into disjoint parts, each of which restricts its fields independently."""
-        node = self._nodes[packets]
-        if node.level >= len(FIELDS):
+        field = self._first_field(packets)
+        if field is None:
             yield from [{}] if packets else []
             return
         ranges: dict[Packets, list[_Range]] = {}
-        for index, following in enumerate(node.sets):
-            ranges.setdefault(following, []).append(self._range(node, index))
+        for values, following in self._intervals(packets, field):
+            ranges.setdefault(following, []).append(values)
         for following, own in ranges.items():
             for region in self.regions(following):
-                yield {FIELDS[node.level]: own} | region
+                yield {field: own} | region
 
-    def _range(self, node: _Node, index: int) -> _Range:
-        return node.ends[index - 1] + 1 if index else 0, min(node.ends[index], self._last[FIELDS[node.level]])
+    def _first_field(self, packets: Packets) -> Field | None:
+        level = self._nodes[packets].level
+        return self._digits[level].field if level < len(self._digits) else None
+
+    def _intervals(self, packets: Packets, field: Field) -> Iterator[tuple[_Range, Packets]]:
+        """Yield the intervals of a set's first field, each with the set to which it leads."""
+        ends: list[int] = []
+        sets: list[Packets] = []
+
+        def visit(number: Packets, level: int, base: int) -> None:
+            node, (_, shift, width) = self._nodes[number], self._digits[level]
+            node = node if node.level == level else _Node(level, (_END,), (number,))
+            first = 0
+            for end, following in zip(node.ends, node.sets, strict=True):
+                last = min(end, 2**width - 1 if width else self._last[field])
+                if self._first_field(following) is field:
+                    for value in range(first, last + 1):
+                        visit(following, level + 1, base + (value << shift))
+                else:
+                    _append(ends, sets, base + ((last + 1) << shift) - 1, following)
+                first = last + 1
+
+        visit(packets, self._levels[field], 0)
+        for previous, end, following in zip((-1, *ends), ends, sets, strict=False):
+            yield (previous + 1, end), following
+
+    def _divide(self, level: int, ends: list[int], sets: list[Packets]) -> Packets:
+        """Return the set for the intervals of a variable, with a node for each digit that they test."""
+        if len(sets) == 1 or level >= len(self._digits) or not self._digits[level].shift:
+            return self._node(level, ends, sets)
+        _, shift, width = self._digits[level]
+        divided: tuple[list[int], list[Packets]] = [], []
+        digit = 0
+        while digit < 2**width:
+            base = digit << shift
+            start, stop = bisect_left(ends, base), bisect_left(ends, base + 2**shift - 1)
+            if start == stop:
+                following, digit = sets[start], (ends[start] + 1) >> shift
+            else:
+                inner = [*(end - base for end in ends[start:stop]), _END]
+                following, digit = self._divide(level + 1, inner, sets[start : stop + 1]), digit + 1
+            _append(*divided, digit - 1 if digit < 2**width else _END, following)
+        return self._node(level, *divided)
 
     def _node(self, level: int, ends: list[int], sets: list[Packets]) -> Packets:
         self._steps += 1 + len(ends) // _COPIES_PER_STEP
@@ -221,6 +279,15 @@ class PacketSets:
             start = stop + (many.ends[stop] == end)
         self._steps += len(few.ends)
         return self._node(level, ends, sets)
+
+
+def _digits(field: Field, version: int) -> Iterator[_Digit]:
+    if field not in (Field.SOURCE, Field.DESTINATION):
+        yield _Digit(field)
+        return
+    widths = _ADDRESS_DIGITS[version or 4]
+    for index, width in enumerate(widths):
+        yield _Digit(field, sum(widths[index + 1 :]), width)
 
 
 def _append(ends: list[int], sets: list[Packets], end: int, packets: Packets) -> None:

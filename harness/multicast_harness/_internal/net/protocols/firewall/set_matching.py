@@ -38,6 +38,8 @@ _INTERFACES = (Field.IN_INTERFACE, Field.OUT_INTERFACE)
 _ALIASES = {Field.SOURCE_PORT_BYTES: Field.SOURCE_PORT, Field.DESTINATION_PORT_BYTES: Field.DESTINATION_PORT}
 STATEFUL_KINDS = frozenset({MatchKind.RATE, MatchKind.RANDOM, MatchKind.HISTORY})
 """The kinds of match whose result belongs to a single rule."""
+_MAX_POOL_SIZE = 256
+"""The number of rate limits that share a variable. Each addition to a larger pool would take too long."""
 
 
 class History(NamedTuple):
@@ -45,6 +47,14 @@ class History(NamedTuple):
 
     number: int = 0
     fields: frozenset[Field] = frozenset()
+
+
+class _Pool(NamedTuple):
+    """A variable that several rate limits share, and the packets that can reach any of these limits."""
+
+    variable: Hashable
+    packets: Packets = NO_PACKETS
+    size: int = 0
 
 
 class Matcher:
@@ -72,6 +82,8 @@ class Matcher:
         self._constants: Mapping[Field, int | str | None] = {}
         self._known: dict[Condition, Packets | None] = {}
         self._histories: dict[Hashable, int] = {}
+        self._pools: dict[bool, _Pool] = {}
+        self._limits: dict[Hashable, Hashable] = {}
         self.fix_fields({})
 
     def fix_fields(self, values: Mapping[Field, int | str | None]) -> None:
@@ -87,14 +99,16 @@ class Matcher:
     def matching(self, rule: FirewallRule, history: History, occurrence: int = 0) -> Packets:
         """Return the packets that match a rule. ``occurrence`` distinguishes copies of a stateful rule."""
         parts = [self._condition(condition, rule, history) for condition in rule.conditions]
-        for match in rule.unknown_matches if all(parts) else ():
+        reaching = self.sets.intersection(*parts)
+        parts = [reaching]
+        for match in rule.unknown_matches if reaching else ():
             if match.header is not None:
                 parts.append(
                     self._negate(self._condition(match.header, rule, history), negated=match.negated)
                 )
                 continue
             owner = (rule.matches, rule.action, occurrence) if match.kind in STATEFUL_KINDS else None
-            parts.append(self._unknown(match, (history.number, owner)))
+            parts.append(self._unknown(match, (history.number, owner), reaching))
         return self.sets.intersection(*parts)
 
     def superset(self, rule: FirewallRule, modified: frozenset[Field]) -> Packets:
@@ -132,11 +146,32 @@ class Matcher:
                 return self._negate(self.sets.union(*options), negated=condition.negated)
         return self.sets.where((condition, declarations, history.number))
 
-    def _unknown(self, match: UnknownMatch, context: Hashable) -> Packets:
-        variables = [(match.tokens, value, context) for value in match.values or ("",)]
+    def _unknown(self, match: UnknownMatch, context: Hashable, reaching: Packets) -> Packets:
+        variables: list[Hashable] = [(match.tokens, value, context) for value in match.values or ("",)]
         if match.kind is MatchKind.RATE and match.usual is not None:
+            variables = [self._limit_variable(own, reaching, usual=match.usual) for own in variables]
             self.assumed |= dict.fromkeys(variables, match.usual)
         return self._negate(self.sets.union(*map(self.sets.where, variables)), negated=match.negated)
+
+    def _limit_variable(self, own: Hashable, reaching: Packets, *, usual: bool) -> Hashable:
+        """Return the variable for a rate limit.
+
+        Limits that no packet has in common can share a variable without changing any result. Otherwise, each
+        port with a limit would need a separate copy of every address list that precedes its rule.
+        """
+        key = own, reaching
+        if key not in self._limits:
+            pool = self._pools.get(usual)
+            if pool is None or pool.size == _MAX_POOL_SIZE:
+                pool = _Pool(("pool", key))
+            if self.sets.intersection(pool.packets, reaching):
+                self._limits[key] = own
+            else:
+                self._limits[key] = pool.variable
+                self._pools[usual] = _Pool(
+                    pool.variable, self.sets.union(pool.packets, reaching), pool.size + 1
+                )
+        return self._limits[key]
 
     def _negate(self, packets: Packets, *, negated: bool) -> Packets:
         return self.sets.complement(packets) if negated else packets

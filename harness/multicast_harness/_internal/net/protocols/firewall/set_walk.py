@@ -7,7 +7,7 @@ computes the verdicts of each rule for all packets, and merges neighbouring resu
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Hashable, Iterator, Sequence
+from collections.abc import Callable, Hashable, Iterator, Sequence
 from typing import NamedTuple
 
 from multicast_harness._internal.net.protocols.firewall.conditions import Field, MatchKind
@@ -82,6 +82,22 @@ def changed_packets(
     return matcher.sets.union(*(matcher.superset(rule, modified) for rule in rules))
 
 
+def select_rules(segment: Segment, is_wanted: Callable[[FirewallRule], bool]) -> Segment:
+    """Return a segment with the same effect, in which a trace skips the parts that have no wanted rule."""
+    known: dict[int, Segment] = {}
+
+    def visit(whole: Segment) -> Segment:
+        if id(whole) not in known:
+            parts = tuple(map(visit, whole.parts))
+            known[id(whole)] = whole._replace(
+                parts=parts if any(part.parts or part.rule for part in parts) else (),
+                rule=whole.rule if whole.rule is not None and is_wanted(whole.rule) else None,
+            )
+        return known[id(whole)]
+
+    return visit(segment)
+
+
 class SetWalk:
     """Sends the packets in ``scope`` through the base chains of one hook. Methods raise TooComplexError."""
 
@@ -107,7 +123,7 @@ class SetWalk:
         policy = Segment(
             accepted=accepted, stopped=self._sets.difference(self._scope, default), rule=chain.policy
         )
-        return self._sequence(self._call(body, ALL_PACKETS, None), policy)
+        return self._sequence(self._call(body, self._scope, None), policy)
 
     def trace(self, segment: Segment, packets: Packets, *, overlaps: bool = False) -> Iterator[Step]:
         """Yield the rules that act on some of the packets, in order.
@@ -116,18 +132,21 @@ class SetWalk:
         dropped. Such sets are simpler.
         """
         sets = self._sets
-        if not packets:
+        if not packets or not (segment.parts or segment.rule):
             return
         self._count_visits(1)
         if len(segment.parts) == 2:
             first, second = segment.parts
             packets = packets if overlaps else self._acted_on(segment, packets)
             yield from self.trace(first, packets, overlaps=overlaps)
+            if not (second.parts or second.rule):
+                return
             for finished in (first.returned,) if overlaps else (first.stopped, first.accepted):
                 packets = sets.difference(packets, finished)
             yield from self.trace(second, packets, overlaps=overlaps)
             return
-        if segment.rule is not None and (packets := self._acted_on(segment, packets)):
+        packets = self._acted_on(segment, packets)
+        if packets and segment.rule is not None:
             yield Step(segment.rule, packets, segment.history)
         for called in segment.parts:
             yield from self.trace(called, packets, overlaps=overlaps)
