@@ -49,6 +49,16 @@ SEQUENCES = [
         "pacemakerd[8]: notice: Shutting down Pacemaker",
         "pacemakerd[8]: notice: Shutdown complete",
     ),
+    (
+        Procedure.OPERATION,
+        f"{CONTROLLER}Requesting local execution of stop operation for db on n1",
+        f"{CONTROLLER}Result of stop operation for db on n1: ok",
+    ),
+    (
+        Procedure.OPERATION,
+        "pve-ha-lrm[6]: stopping service vm:100 (timeout=60)",
+        "pve-ha-lrm[6]: service status vm:100 stopped",
+    ),
     (Procedure.FENCING, FENCE, FENCED),
     (
         Procedure.FENCING,
@@ -298,3 +308,35 @@ def test_vlan_from_an_interface_name_is_listed_as_a_guess(diagnose):
     switch = "sw1#show ip igmp snooping querier\nVlan  IP Address  Version  Port\n40  10.4.0.1  v2  Et1\n"
     reading = diagnose(host, switch, storm_site("20.00")[1])
     assert [(entry.code.value, entry.line) for entry in reading.assumptions] == [("input-choice", 2)]
+
+
+@pytest.mark.parametrize(
+    ("last", "absent"),
+    [
+        (IDLE, ["3"]),
+        ("pmxcfs[5]: [dcdb] notice: members: 1/5, 2/8, 3/77", []),
+        ("corosync[7]: [QUORUM] Members[2]: 1 2", []),
+    ],
+    ids=["still absent", "returned", "left corosync"],
+)
+def test_node_that_leaves_only_the_group_of_pmxcfs_is_reported(diagnose, last, absent):
+    group = "pmxcfs[5]: [dcdb] notice: members: 1/5, 2/8"
+    reading = diagnose(log((0, MEMBERS), (1, f"{group}, 3/9"), (100, group), (200, last)))
+    assert [entry.start.target for entry in reading.facts.timeline.unfinished] == absent
+
+
+@pytest.mark.parametrize(("second", "is_healthy"), [("Started n1", True), ("Stopped (disabled)", False)])
+def test_pacemaker_needs_an_enabled_fence_device(diagnose, second, is_healthy):
+    status = f"""\
+[root@n1 ~]# pcs status
+Cluster Summary:
+  * Current DC: n1 (version 2.1.7) - partition with quorum
+  * 2 nodes configured
+Node List:
+  * Online: [ n1 n2 ]
+Full List of Resources:
+  * fence-n1 (stonith:fence_ipmilan): Stopped (disabled)
+  * fence-n2 (stonith:fence_ipmilan): {second}
+  * vip (ocf:heartbeat:IPaddr2): Started n1
+"""
+    assert (diagnose(status).exit_code is ExitCode.PASSED) == is_healthy

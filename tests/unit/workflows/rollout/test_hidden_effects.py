@@ -188,3 +188,41 @@ def test_networkmanager_name_server_needs_an_enabled_address_family(check_hosts,
     assert (
         check_hosts({"a.nmconnection": old}, {"a.nmconnection": old + "dns=2001:db8::1;\n"}).status == status
     )
+
+
+@pytest.mark.parametrize(
+    ("statement", "status"),
+    [
+        ("ip default-gateway 10.0.10.9", "unverified"),
+        ("ntp server 10.0.10.9", "unverified"),
+        ("router bgp 65000\n neighbor 10.0.10.9 remote-as 65001", "unverified"),
+        ("ip dhcp pool LAN\n default-router 10.0.10.9", "passed"),
+        ("ip access-list standard SPARE\n permit host 10.0.10.9", "passed"),
+    ],
+)
+def test_new_address_conflicts_with_any_peer_that_the_switch_names(check_switches, statement, status):
+    old = f"{SWITCH}{statement}\n"
+    new = old.replace("ip route 0.0.0.0", " ip address 10.0.10.9 255.255.255.0 secondary\nip route 0.0.0.0")
+    assert check_switches(old, new).status == status
+
+
+@pytest.mark.parametrize(
+    ("entries", "status"),
+    [
+        (["permit 10.12.0.0 0.0.0.255"], "unverified"),
+        (["deny 10.21.0.7", "permit 10.21.0.0 0.0.0.255"], "unverified"),
+        (["permit 10.21.0.0 0.0.0.255", "permit 10.12.0.0 0.0.0.255"], "passed"),
+        (["permit 10.21.0.0 0.0.0.255", "deny any log"], "passed"),
+    ],
+    ids=["replaced permit", "earlier deny", "further permit", "final deny"],
+)
+def test_login_filter_that_admits_fewer_hosts_is_unverified(check_switches, entries, status):
+    start = f"{SWITCH} access-class VTY in\nip access-list standard VTY\n"
+    new = start + "".join(f" {entry}\n" for entry in entries)
+    assert check_switches(f"{start} permit 10.21.0.0 0.0.0.255\n", new).status == status
+
+
+@pytest.mark.parametrize(("mtu", "status"), [(9216, "passed"), (19000, "unverified"), (90000, "failed")])
+def test_larger_mtu_must_be_possible(check_hosts, mtu, status):
+    host = "auto eno1\niface eno1 inet static\n address 10.0.10.11/24\n mtu {}\n"
+    assert check_hosts(host.format(9000), host.format(mtu)).status == status

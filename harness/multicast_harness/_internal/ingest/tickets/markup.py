@@ -226,7 +226,22 @@ _INSTRUCTION = re.compile(
     r"(?i:^(?:(?:please|also|then|now|next|finally|afterwards),? )*(?:remove|delete|disable|move|prune|unplug"
     r"|change|set) )|\bvlan \d|\bint(?:erface)? \S*\d"
 )
-_OBJECT = re.compile(r"(?i:\b(?:vlan|port|ether|po) ?(\d+)\b(?!/)|(\d+(?:/\d+)+))")
+_REQUEST = re.compile(r"(?i:\b(?:please|kindly|should|must|needs?|to be|(?:can|could|would|will) you)\b)")
+_STATEMENT = re.compile(
+    r"(?i:\b(?:is|are|was|were|has|have|had|does|stays?|remains?|uses|carries|connects|runs|goes)\b"
+    r"|^(?:affected|background|context|impact|reason|risk|scope|subject|title)[\w ]*:)"
+)
+"""Matches a verb or a field name which shows that a clause describes the network."""
+_OBSERVATION = re.compile(
+    r"(?i:\W*(?:(?:please|also|then|now|next|first|finally|afterwards),? )*"
+    r"(?:check|verify|confirm|test|ping|monitor|watch|see|note|keep|leave|do not|don't|never)\b)"
+)
+_CLAUSE_END = re.compile(r"[.;!?](?:\s|$)|,? (?:and )?then |, (?:and|but) ")
+_OBJECT = re.compile(
+    r"(?i:\b(?:vlans?|port|ether(?:net)?|eth|po|port-channel|ae) ?(\d+)\b(?!/)"
+    r"|(?:[a-z]-?|\b(?:port|int|interface|down|disable|remove|move|unplug) )(\d+(?:/\d+)+)"
+    r"|\b(\d+) (?:off|from|on|to) the (?:uplink|trunk))"
+)
 REPETITION = re.compile(
     r"\W*(?:(?:please|then|now|and) )*(?:repeat|(?:(?:do|apply|make|run) )?(?:the )?same)\b.* (?:on|for) ",
     re.IGNORECASE,
@@ -258,7 +273,15 @@ def is_prose(text: str) -> bool:
 
 
 def instruction_objects(text: str) -> set[str]:
-    """Return the numbers of the VLANs and ports that a sentence may tell the reader to change."""
-    if _INSTRUCTION.search(text) is None:
-        return set()
-    return {match[1] or match[2] for match in _OBJECT.finditer(text)}
+    """Return the numbers of the VLANs and ports that a sentence may tell the reader to change.
+
+    No list of verbs covers all requests, so every clause counts unless it is known to be something else.
+    """
+    clauses = [text] if _INSTRUCTION.search(text) else filter(_may_request_change, _CLAUSE_END.split(text))
+    return {"".join(groups) for clause in clauses for groups in _OBJECT.findall(clause)}
+
+
+def _may_request_change(clause: str) -> bool:
+    if _OBSERVATION.match(clause):
+        return False
+    return _REQUEST.search(clause) is not None or _STATEMENT.search(clause) is None

@@ -56,12 +56,14 @@ class ClusterComparison:
 
     ``worse`` describes the regressions, and ``remarks`` the other results. ``doubt`` explains why the changed
     settings cannot be accepted although there is no regression. ``error`` explains why a simulation failed.
+    ``new_link_fault`` describes an added link that does not work.
     """
 
     worse: tuple[str, ...] = ()
     remarks: tuple[str, ...] = ()
     doubt: str = ""
     error: str = ""
+    new_link_fault: str = ""
     evaluated: frozenset[ChangeEffect] = frozenset()
     responsible: tuple[Culprit, ...] = ()
     assumptions: tuple[Assumption, ...] = ()
@@ -157,7 +159,11 @@ class ClusterCheck:
         if worse := tuple(_lost_paths(before, after, new)):
             return ClusterComparison(worse=worse, responsible=self.blame(is_repaired))
         faults = tuple(f"{what} does not work for all nodes after the change" for what in _faults(after, new))
+        added = (number for number in _faulty_links(after, new) if number not in link_numbers(old))
         return ClusterComparison(
+            new_link_fault=next(
+                (f"the new link {number} does not connect all nodes" for number in added), ""
+            ),
             remarks=faults or ("all links and votes still work after the change",),
             evaluated=frozenset({ChangeEffect.PACKET_SIZE} if after.is_whole and not faults else ()),
         )
@@ -208,8 +214,8 @@ class ClusterCheck:
             doubts += [] if self.batch.answer(measure_cluster, plan).is_whole else [_MIXED]
         doubts += [_LOAD] if _has_tighter_timers(old, new) else []
         effects = {ChangeEffect.FAILOVER} | ({ChangeEffect.SHRINKING} if new.quorum.wait_for_all else set())
-        return ClusterComparison(
-            remarks=tuple(remarks), doubt=next(iter(doubts), ""), evaluated=found.evaluated | effects
+        return replace(
+            found, remarks=tuple(remarks), doubt=next(iter(doubts), ""), evaluated=found.evaluated | effects
         )
 
 
@@ -266,9 +272,13 @@ def _lost_paths(before: ClusterResult, after: ClusterResult, new: ClusterConfig)
 
 def _faults(result: ClusterResult, config: ClusterConfig) -> Iterator[str]:
     """Yield the name of each link or quorum device that is unavailable to at least one node."""
+    yield from (f"link {number}" for number in _faulty_links(result, config))
+    if config.quorum.device is not None and len(result.with_device) < len(config.nodes):
+        yield "the quorum device"
+
+
+def _faulty_links(result: ClusterResult, config: ClusterConfig) -> Iterator[int]:
     count = len(config.nodes)
     for number in link_numbers(config) if config.transport is Transport.KNET else ():
         if sum(key[2] == number for key in result.links_up) < count * (count - 1):
-            yield f"link {number}"
-    if config.quorum.device is not None and len(result.with_device) < count:
-        yield "the quorum device"
+            yield number

@@ -9,6 +9,9 @@ from math import inf
 from multicast_harness._internal.diagnostics.diagnosis.facts import DescribedFact
 from multicast_harness._internal.diagnostics.diagnosis.incidents.text import format_duration
 
+COROSYNC_GROUP = "corosync"
+"""The target of the steps that list the members of corosync."""
+
 
 class Procedure(Enum):
     """A procedure, with its name in messages, its systemd units and the time after which it has stalled.
@@ -21,9 +24,15 @@ class Procedure(Enum):
     # corosync waits for a quorum device for up to sync_timeout, which is 30 s by default.
     SERVICE_SYNC = "corosync's service synchronisation", "-u corosync", 40.0
     DATA_SYNC = "the {} synchronisation of pmxcfs", "-u corosync -u pve-cluster", 60.0
+    GROUP_ABSENCE = (
+        "the wait of pmxcfs for the return of node {}",
+        "-u corosync -u pve-cluster",
+        inf,
+    )
     # This is the default of join-integration-timeout, which exceeds that of election-timeout.
     JOIN = "Pacemaker's election or join", "-u corosync -u pacemaker", 180.0
     TRANSITION = "a Pacemaker transition", "-u pacemaker", inf
+    OPERATION = "an operation on the resource {}", "-u pacemaker -u pve-ha-lrm", inf
     SHUTDOWN = "Pacemaker's shutdown", "-u pacemaker", inf
     # The Proxmox VE HA manager waits for a lock that expires after 120 s.
     FENCING = "the fencing of {}", "-u pacemaker -u pve-ha-crm", 180.0
@@ -36,12 +45,17 @@ class Procedure(Enum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ProcedureStep(DescribedFact):
-    """A log line that starts or completes a procedure. ``target`` distinguishes concurrent procedures."""
+    """A log line that starts or completes a procedure. ``target`` distinguishes concurrent procedures.
+
+    A line that lists the node IDs of ``members`` has the name of their group as its target. Only a comparison
+    with other such lines shows whether it starts or completes anything.
+    """
 
     procedure: Procedure
     target: str
     is_start: bool
     time_s: float | None
+    members: frozenset[str] = frozenset()
 
     def describe(self) -> str:
         """Describe the step as a clause."""

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import EventKind, LogEvent, NodeLog
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.procedures import (
+    COROSYNC_GROUP,
     Procedure,
     ProcedureStep,
     UnfinishedProcedure,
@@ -33,7 +34,7 @@ def find_unfinished(
             # Any node can complete a fencing action. Undated lines have an order only within their file.
             scope = "" if step.procedure is Procedure.FENCING else node
             file = step.at.source if step.at is not None and time_s is None else None
-            key = (step.procedure, step.target, scope, file)
+            key = (step.procedure, "" if step.members else step.target, scope, file)
             series.setdefault(key, []).append(replace(step, where=node, time_s=time_s))
         if log.at is not None and log.steps:
             end_s = max(log.last_s or 0, log.collected_s or 0) + shift_s
@@ -45,7 +46,8 @@ def find_unfinished(
         end_s = max(ends[step.at.source] for step in steps if step.at is not None)
         # A filter such as grep can remove every completion from a pasted log.
         is_unfiltered = any(not step.is_start or step.where in collected for step in steps)
-        for start, interruption in _open_starts(steps, interruptions):
+        starts = _departures(steps) if steps[0].members else _open_starts(steps, interruptions)
+        for start, interruption in starts:
             until_s = end_s if interruption is None else interruption.time_s or 0
             waited_s = 0.0 if start.time_s is None else until_s - start.time_s
             is_stalled = is_unfiltered and waited_s > start.procedure.limit_s
@@ -53,6 +55,23 @@ def find_unfinished(
             was_stopped = interruption is not None and interruption.kind is K.STOPPING
             if interruption is None or (is_stalled and was_stopped and end_s - until_s <= _RECENT_S):
                 yield UnfinishedProcedure(start=start, waited_s=waited_s, is_stalled=is_stalled)
+
+
+def _departures(lists: Sequence[ProcedureStep]) -> Iterator[tuple[ProcedureStep, None]]:
+    """Yield a start for each node that has left a process group, unless it has also left corosync."""
+    absent: dict[str, ProcedureStep] = {}
+    previous: frozenset[str] = frozenset()
+    ring = None
+    for step in lists:
+        if step.target == COROSYNC_GROUP:
+            ring = step.members
+            continue
+        absent = {node: start for node, start in absent.items() if node not in step.members}
+        absent |= {
+            node: replace(step, target=node, is_start=True) for node in sorted(previous - step.members)
+        }
+        previous = step.members
+    yield from ((start, None) for node, start in absent.items() if ring is None or node in ring)
 
 
 def _open_starts(

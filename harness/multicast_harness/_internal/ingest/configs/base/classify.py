@@ -7,8 +7,10 @@ The status is determined by the rules in ``setting_effects``. A line that matche
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from functools import lru_cache
+from ipaddress import ip_address
 
 from multicast_harness._internal.assumptions import AssumptionTopic
 from multicast_harness._internal.ingest.configs.base.line_coverage import Clause, LineCoverage, LineStatus
@@ -43,6 +45,17 @@ _ROUTING_POLICY = re.compile(r"policy-options|route-(?:map|policy)|ip(?:v6)? pre
 _NAT_LIST = re.compile(r"(?:ip nat .*\b(?:access-)?list|nat outbound(?: name)?) (\S+)")
 _VIRTUAL_ADDRESS = re.compile(
     rf"(?:{GATEWAY_GROUP}|active-gateway|virtual-router) (?:ip|ipv4|address|virtual-address) ([\d.]+)"
+)
+_PEER_ADDRESS = re.compile(
+    r"(?<![\w/])(?:gateway|next-hop|helper-address|relay address|neighbou?r|peer|peer-address|server|host"
+    r"|destination|logging)[ =]([\d.]+|[\da-fA-F]*:[\da-fA-F:]+)(?!\S)"
+)
+_CLIENT_OPTIONS = re.compile(r"dhcp-server|\bpool\b")
+"""Matches the settings that a switch hands out to its clients, which may name its own addresses."""
+_LOGIN_FILTER = re.compile(
+    r"(?:\baccess-class (?:ipv[46] |name )?|^(?:user-interface|line) vty .*\bacl |^(?:ssh|telnet) server acl "
+    r"|^management (?:ssh|telnet|api) .*\baccess-group )(\S+)",
+    re.IGNORECASE,
 )
 _DEPENDENCIES = (
     (re.compile(r"(?:ip )?dhcp(?:v4)?[ -]snooping"), False, SOURCE_VALIDATION.pattern),
@@ -148,6 +161,26 @@ def virtual_address(clause: Clause) -> str | None:
     """Return the IPv4 address that a statement gives a virtual gateway. Return None for other statements."""
     match = _VIRTUAL_ADDRESS.search(str(clause))
     return match[1] if match and not is_negated(clause) else None
+
+
+def peer_addresses(clause: Clause) -> Iterator[str]:
+    """Yield the addresses of the gateways, neighbours and servers that a statement names."""
+    if (
+        is_negated(clause)
+        or defined_names(clause)
+        or virtual_address(clause)
+        or _CLIENT_OPTIONS.search(str(clause))
+    ):
+        return
+    for address in _PEER_ADDRESS.findall(str(clause)):
+        with suppress(ValueError):
+            yield str(ip_address(address))
+
+
+def login_filter(clause: Clause) -> str | None:
+    """Return the access list with which a statement restricts logins. Return None for other statements."""
+    match = _LOGIN_FILTER.search(str(clause))
+    return match[1].lower() if match and not is_negated(clause) else None
 
 
 def _follow_references(ledger: LineCoverage, definitions: Mapping[str, Sequence[Line]]) -> None:

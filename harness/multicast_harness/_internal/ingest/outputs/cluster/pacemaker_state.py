@@ -57,6 +57,7 @@ class _Instance:
     flags: set[str]
     nodes: list[str]
     clone: str = ""
+    is_fence_device: bool = False
 
 
 @dataclass(slots=True, kw_only=True)
@@ -98,8 +99,13 @@ class _Status:
             for instance in instances:
                 self._check_instance(instance)
             self._check_roles(name, instances)
+        devices = [instance for instance in self.instances if instance.is_fence_device]
         if self.instances and all(instance.flags & _DISABLED for instance in self.instances):
             self.sheet.report(self.instances[0].line, "every resource is disabled")
+        elif devices and all(device.flags & _DISABLED for device in devices):
+            self.sheet.report(
+                devices[0].line, "every fence device is disabled, so no failed node can be fenced"
+            )
         self._add_view()
 
     def _add_view(self) -> None:
@@ -165,7 +171,8 @@ def _has_hole(active: Sequence[_Instance], stopped: Sequence[_Instance]) -> bool
 
 _MARK = re.compile(r"\s*(?:\* )?")
 _RESOURCE = re.compile(
-    r"(?P<name>[\w.:-]+)(?: \([\w.:]+\))?\s+\((?:ocf|stonith|systemd|lsb|service|upstart|nagios)\b[^()]*\):?"
+    r"(?P<name>[\w.:-]+)(?: \([\w.:]+\))?\s+"
+    r"\((?P<standard>ocf|stonith|systemd|lsb|service|upstart|nagios)\b[^()]*\):?"
     r"\s*(?P<marks>(?:ORPHANED |REMOVED |FAILED\b ?)*)(?P<role>[A-Z][a-z]+ing\b|"
     rf"(?:{'|'.join(sorted(_RUNNING))}|Stopped)\b)?(?P<rest>.*)"
 )
@@ -338,7 +345,15 @@ class _TextParser:
         nodes = [self._node] if self._is_by_node(line) else nodes if "[" in rest else nodes[:1]
         clone = self._clone[0]["name"] if self._clone else ""
         role = resource["role"] or ""
-        return _Instance(line=line, name=name, role=role, flags=flags, nodes=nodes, clone=clone)
+        return _Instance(
+            line=line,
+            name=name,
+            role=role,
+            flags=flags,
+            nodes=nodes,
+            clone=clone,
+            is_fence_device=resource["standard"] == "stonith",
+        )
 
     def _is_by_node(self, line: Line) -> bool:
         return bool(self._node) and self._section in {"", "Node List:"} and line.text[:1].isspace()
@@ -450,7 +465,15 @@ def check_xml(sheet: ParseContext) -> None:
             flags.update(filter(None, [values.get("pending")]))
             identifier, role = re.sub(r":\d+$", "", values.get("id", "")), values.get("role", "")
             status.instances.append(
-                _Instance(line=line, name=identifier, role=role, flags=flags, nodes=[], clone=clone)
+                _Instance(
+                    line=line,
+                    name=identifier,
+                    role=role,
+                    flags=flags,
+                    nodes=[],
+                    clone=clone,
+                    is_fence_device=values.get("resource_agent", "").startswith("stonith:"),
+                )
             )
         elif name == "node":
             _xml_node(status, line, values)

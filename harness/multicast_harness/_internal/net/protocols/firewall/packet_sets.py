@@ -30,7 +30,7 @@ FIELDS = (
 """The fields that can be variables, in the order of the diagrams. Unknown matches follow them."""
 
 _ADDRESS_DIGITS = {4: (8, 8, 8, 8), 6: (16, 8, 8, 16, 8, 8, 48, 8, 8)}
-"""The widths of an address's digits in bits. They are narrow where the entries of long lists usually differ."""
+"""The widths of an address's digits in bits. They are narrow where the entries of lists usually differ."""
 _MAX_STEPS = 30_000_000
 """The number of intervals that all operations together may process, which takes about 30 s and 500 MB."""
 _COPIES_PER_STEP = 4

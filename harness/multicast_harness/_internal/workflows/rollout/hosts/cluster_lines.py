@@ -67,9 +67,9 @@ def unverified_cluster_lines(
     """
     changes = list(_changed_clauses(changes))
     if cluster is not None and not cluster.error and (added := _lines_of_new_links(old, new, changes)):
-        yield from (
-            change.unverified("a new corosync link only adds a path").out_of_scope() for change in added
-        )
+        for change in added:
+            found = change.unverified(cluster.new_link_fault or "a new corosync link only adds a path")
+            yield found if cluster.new_link_fault else found.out_of_scope()
         changes = [change for change in changes if change not in added]
         new = replace(new, device=replace(new.device, cluster=old.device.cluster))
     if cluster is not None and old.device.cluster is not None and any(map(cluster.covers, changes)):

@@ -38,6 +38,8 @@ from multicast_harness._internal.workflows.rollout.hosts.routes import (
 )
 
 _DYNAMIC = {"dhcp": "the DHCP address", "dhcp6": "the automatic IPv6 address"}
+_MAX_MTU = 65535
+_MAX_USUAL_MTU = 10_000
 _DIVERTED = "is assumed to have no guests, because a new VLAN interface on its uplink takes these frames"
 _MIN_WILDCARD_VLANS = 3000
 _ENABLES_IPV6 = re.compile(
@@ -341,6 +343,10 @@ class HostComparison:
                 sizes.append((was[-1], now[-1]))  # guests may send larger packets than the bridge itself
             if lowered := [f"from {first} to {second}" for first, second in sizes if second < first]:
                 yield Severity.LOSS, f"has the MTU of its path lowered {lowered[0]}"
+            elif max(now) > max(*was, _MAX_MTU):
+                yield Severity.LOSS, f"gets MTU {max(now)}, which the kernel rejects"
+            elif max(now) > max(*was, _MAX_USUAL_MTU):
+                yield Severity.UNVERIFIED, f"gets MTU {max(now)}, which most Ethernet cards do not support"
             elif now[0] > max(was[0], min(*now, self._site.max_packet or now[0])):
                 yield Severity.UNVERIFIED, f"gets MTU {now[0]}, which a lower device or a switch port lacks"
             elif now[0] > was[0]:

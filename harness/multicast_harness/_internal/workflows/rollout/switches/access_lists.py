@@ -25,6 +25,9 @@ CLUSTER_TCP_PORTS = frozenset(
         *(22, 8006),  # Proxmox VE nodes use SSH and the API between each other
         *(85, 8007),  # pvedaemon and Proxmox Backup Server
         *(111, 2049, 3260, 3300, 6789),  # NFS, iSCSI and the Ceph monitors
+        *(139, 445, 4420, 20048, 24007),  # CIFS, NVMe over TCP, the NFS mount daemon and GlusterFS
+        *(53, 88, 389, 636),  # name resolution and authentication
+        *(3366, 3367, 3370, 3371),  # LINSTOR
         *range(6800, 7569),  # the other Ceph daemons
         *range(7788, 7800),  # DRBD
         *(16509, 16514, *range(49152, 49216), *range(60000, 60051)),  # live migration of guests

@@ -54,7 +54,7 @@ def routed_findings(switch: SwitchChange, other_addresses: Collection[str]) -> I
     routes = StaticRoutes(switch.pair.old)
     for address, after in new.items():
         is_new = address not in old or _prefixes(old[address]) != _prefixes(after)
-        is_taken = address not in old and (address in other_addresses or address in routes.gateways)
+        is_taken = address not in old and (address in other_addresses or address in routes.peers)
         overlaps = is_new and any(_overlaps(after, other) for other in new.values())
         changes = switch.lines_setting([], [after], ("address",)) or switch.lines_about(after.subject)
         if overlaps or (is_taken and not is_shared_address(after)):

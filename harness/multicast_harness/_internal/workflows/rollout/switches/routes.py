@@ -9,7 +9,7 @@ from functools import cached_property
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
 from typing import NamedTuple
 
-from multicast_harness._internal.ingest.configs.base.classify import is_negated
+from multicast_harness._internal.ingest.configs.base.classify import is_negated, peer_addresses
 from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.net.wire.ipv4 import ANY_ADDRESS
@@ -57,9 +57,12 @@ class StaticRoutes:
         return routes
 
     @cached_property
-    def gateways(self) -> set[str]:
-        """The addresses of all next hops, which belong to other devices."""
-        return {str(hop) for hops in self.next_hops.values() for hop in hops}
+    def peers(self) -> set[str]:
+        """The addresses of all next hops, neighbours and servers, which belong to other devices."""
+        ledger = self._configuration.ledger
+        clauses = (clause for line in ledger.lines for clause in ledger.clauses(line))
+        named = {address for clause in clauses for address in peer_addresses(clause)}
+        return named | {str(hop) for hops in self.next_hops.values() for hop in hops}
 
     def is_out_of_band(self, destination: Destination) -> bool:
         """Return whether a destination has no route, or only routes through a management port."""

@@ -136,10 +136,10 @@ class UnstoredSettings:
         )
 
     def _takes_address(self, change: Change) -> bool:
-        """Return whether a virtual gateway gets the address of a host or of a next hop."""
+        """Return whether a virtual gateway gets the address of a host, a next hop or a server."""
         address = virtual_address(change.setting.clause)
         return bool(address) and (
-            address in self._routes[1].gateways or address in self._switch.inventory.host_addresses
+            address in self._routes[1].peers or address in self._switch.inventory.host_addresses
         )
 
     def _is_harmless_script(self, change: Change) -> bool:

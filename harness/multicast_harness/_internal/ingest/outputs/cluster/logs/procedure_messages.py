@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.procedures import Procedure
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.procedures import COROSYNC_GROUP, Procedure
 from multicast_harness._internal.ingest.outputs.cluster.logs.host_messages import PACEMAKER_DAEMONS
 from multicast_harness._internal.ingest.outputs.cluster.logs.rules import Step
 from multicast_harness._internal.site import corosync_messages as shared
@@ -20,6 +20,8 @@ _ACTION = r"(?:reboot|off|poweroff)"
 _NEW_RING = r"A new membership \(|Sync members\[|A processor joined or left"
 _SYNCHRONISED = r"Completed service synchronization|Members\[\d"
 _GROUP = r"\[(?P<target>dcdb|status)\] \w+: "
+_RESOURCE = r"(?P<target>[\w.:-]{1,100})"
+_OPERATION = rf"(?:start|stop|promote|demote|migrate_to|migrate_from) operation for {_RESOURCE} on "
 _ENTERS = r"State transition \w+ -> S_"
 _STOPPED = rf"{_ENTERS}(?:STOPPING|TERMINATE)|Shutdown complete|Starting Pacemaker"
 
@@ -60,7 +62,20 @@ _HA_MANAGER = tuple(
         ],
     )
 )
+_HA_AGENT = tuple(
+    _procedure(
+        Procedure.OPERATION,
+        starts=[rf"(?:starting|stopping) service {_RESOURCE}"],
+        ends=[rf"service status {_RESOURCE} st", rf"unable to (?:start|stop) service {_RESOURCE}"],
+    )
+)
 _PACEMAKER = (
+    # Only the DC logs transitions, so the other nodes show just their own operations.
+    *_procedure(
+        Procedure.OPERATION,
+        starts=[rf"Requesting local execution of {_OPERATION}"],
+        ends=[rf"Result of {_OPERATION}"],
+    ),
     *_procedure(
         Procedure.JOIN,
         starts=[rf"{_ENTERS}(?:PENDING|ELECTION|INTEGRATION|FINALIZE_JOIN)"],
@@ -88,8 +103,14 @@ _RULES: dict[str, tuple[_Rule, ...]] = {
     "corosync": _COROSYNC,
     "pmxcfs": _PMXCFS,
     "pve-ha-crm": _HA_MANAGER,
+    "pve-ha-lrm": _HA_AGENT,
     **dict.fromkeys(PACEMAKER_DAEMONS, _PACEMAKER),
 }
+_MEMBER_LISTS = {
+    "corosync": (COROSYNC_GROUP, re.compile(r"Members\[\d+\]: ([\d ]+)$")),
+    "pmxcfs": ("dcdb", re.compile(r"\[dcdb\] \w+: members: ([\d/, ]+)$")),
+}
+"""The name of each program's group, and the message that lists its members."""
 
 
 def find_steps(program: str, text: str) -> tuple[Step, ...]:
@@ -98,4 +119,9 @@ def find_steps(program: str, text: str) -> tuple[Step, ...]:
     for pattern, procedure, is_start in _RULES.get(program, ()):
         if match := pattern.match(text):
             steps.append(Step(procedure, match.groupdict().get("target", ""), is_start))
+    if program in _MEMBER_LISTS:
+        group, pattern = _MEMBER_LISTS[program]
+        if match := pattern.match(text):
+            nodes = frozenset(member.partition("/")[0] for member in match[1].split())
+            steps.append(Step(Procedure.GROUP_ABSENCE, group, is_start=False, members=nodes))
     return tuple(steps)

@@ -17,7 +17,6 @@ from multicast_harness._internal.ingest.outputs.cluster.logs.rules import (
     Entry,
     Handling,
     Message,
-    Step,
 )
 
 K = EventKind
@@ -144,12 +143,14 @@ class Recorder:
         self._flush()
         for (procedure, target), entries in self._steps.items():
             for message, number, text, time_s, _ in entries:
+                own = next(step for step in message.steps if step[:2] == (procedure, target))
                 step = ProcedureStep(
                     where=host,
                     at=Place(source=source, line=number),
                     procedure=procedure,
                     target=target,
-                    is_start=Step(procedure, target, is_start=True) in message.steps,
+                    is_start=own.is_start,
+                    members=own.members,
                     time_s=time_s,
                 )
                 yield step, number, text

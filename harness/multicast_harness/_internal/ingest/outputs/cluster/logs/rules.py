@@ -45,6 +45,7 @@ class Step(NamedTuple):
     procedure: Procedure
     target: str
     is_start: bool
+    members: frozenset[str] = frozenset()
 
 
 class Message(NamedTuple):

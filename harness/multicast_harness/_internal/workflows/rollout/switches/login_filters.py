@@ -1,0 +1,52 @@
+"""Find the changes that can lock administrators out of a switch.
+
+The other checks ignore an access list that only restricts logins, because it does not affect forwarding.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from multicast_harness._internal.ingest.configs.base.classify import defined_names, login_filter, rule_for
+from multicast_harness._internal.ingest.configs.base.line_rules import Effect
+from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.draft.progress import quote
+from multicast_harness._internal.ingest.draft.redaction import redacted_lines
+from multicast_harness._internal.workflows.rollout.line_diff import Unverified, ignored_lines
+from multicast_harness._internal.workflows.rollout.pairing import DevicePair
+
+_REASON = "this access list restricts logins to the switch, so administrators may be locked out"
+
+
+def login_filter_findings(pair: DevicePair) -> Iterator[Unverified]:
+    """Yield the permit entries that a login filter loses, and the deny entries that it gains above others."""
+    for name in sorted(_login_filters(pair.old) & _login_filters(pair.new)):
+        before, after = _entries(pair.old, name), _entries(pair.new, name)
+        last_permit = max((number for number, permits in after.items() if permits), default=0)
+        for line in ignored_lines(pair.old, pair.new):
+            if before.get(line.number):
+                yield _finding(pair.old, line.number, "removed")
+        for line in ignored_lines(pair.new, pair.old):
+            if after.get(line.number) is False and line.number < last_permit:
+                yield _finding(pair.new, line.number, "added")
+
+
+def _login_filters(configuration: Configuration) -> set[str]:
+    ledger = configuration.ledger
+    return {name for line in ledger.lines for name in map(login_filter, ledger.clauses(line)) if name}
+
+
+def _entries(configuration: Configuration, name: str) -> dict[int, bool]:
+    """Return whether each entry of an access list permits traffic, by line number."""
+    ledger, entries = configuration.ledger, {}
+    for line in ledger.lines:
+        for clause in ledger.clauses(line):
+            rule = rule_for(clause) if name in defined_names(clause) else None
+            if rule is not None and rule.effect in {Effect.ENABLES, Effect.RESTRICTS}:
+                entries[line.number] = rule.effect is Effect.ENABLES
+    return entries
+
+
+def _finding(configuration: Configuration, number: int, change: str) -> Unverified:
+    text = quote(redacted_lines(configuration.ledger)[number])
+    return Unverified(file=configuration.ledger.source, line=number, change=change, text=text, reason=_REASON)
