@@ -321,6 +321,9 @@ class _Pacemaker:
                 )
                 from_s = max(noticed_s, outage.until_s)
                 yield NodeFencing(node=node, state=FencingState.POSSIBLE, from_s=from_s, text=text)
+                if policy.kind is FencingKind.SBD and len(peers) == 1:
+                    text = f"{peers[0]} resets itself if its only peer is reset; {text}"
+                    yield NodeFencing(node=peers[0], state=FencingState.POSSIBLE, from_s=from_s, text=text)
 
     def _requests(self, node: str) -> Iterator[_Request]:
         """Yield a fencing request for each period in which a running peer is missing from a quorate ring.

@@ -49,9 +49,9 @@ class FencingDevices:
 
     def follow(self, action: Action) -> None:
         """Update the devices after an action has been executed."""
-        if action.kind in {ActionKind.CRASH, ActionKind.SHUTDOWN}:
+        if action.kind in {ActionKind.CRASH, ActionKind.SHUTDOWN, ActionKind.BOOT}:
             self._watchdogs.power_off(action.target)
-        elif action.kind is ActionKind.BOOT and action.target in self.resets.nodes:
+        if action.kind is ActionKind.BOOT and action.target in self.resets.nodes:
             self._switch.listen(action.target, self._namespaces()[action.target])
 
     def close(self) -> None:

@@ -68,7 +68,10 @@ class PowerSwitch:
             switch = partial(self._switch, operation, node, by, reply)
             self._loop.call_at(self._loop.now() + POWER_SWITCH_S, switch)
 
-    def _switch(self, operation: str, node: str, by: str, reply: Callable[[str], None]) -> None:
+    def _switch(self, operation: str, node: str, by: str, reply: Callable[..., None]) -> None:
+        if not self._resets.is_enabled:
+            reply("the scenario has ended", fence_agent.ERROR)
+            return
         if operation == "on":
             self._resets.power_on(node)
         else:
