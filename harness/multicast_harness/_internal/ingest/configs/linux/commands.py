@@ -176,7 +176,7 @@ def _ip(host: Host, words: Sequence[str]) -> LineStatus:
         case ["link" | "l", "set", *change] if change and "group" not in change[:1]:
             return _link_set(host, change)
         case ["addr" | "address" | "a", "add", what, "dev", name, *more]:
-            host.add_address(host.link(name), what)
+            host.add_address(host.link(name), what, needs_prefix=False)
             return used_if(set(more[::2]) <= {"label", "brd", "broadcast"})
         case ["link" | "l", "add", *new]:
             return _link_add(host, new)

@@ -176,7 +176,7 @@ def _plain(key: str) -> str:
 
 def _address(host: Host, stanza: Stanza, value: str) -> bool:
     text = value.split(maxsplit=1)[0] if value else ""
-    host.add_address(stanza.link, text, stanza.mask)
+    host.add_address(stanza.link, text, stanza.mask, needs_prefix=stanza.link.name != "lo")
     stanza.bare = "" if "/" in text else text
     if stanza.method in {"manual", "dhcp"}:
         host.decision.add(

@@ -69,6 +69,8 @@ class Link:
     tells_members: bool = False
     """Whether the list of member interfaces (``members``) is known to be complete, even if it is empty."""
     addresses: list[str] = field(default_factory=list)
+    without_prefix: set[str] = field(default_factory=set)
+    """The addresses, as written in the file, for which no prefix length or netmask is known."""
     tells_addresses: bool = False
     """Whether the interface's address list (``addresses``) is known to be complete, even if it is empty."""
     mtu: int | None = None
@@ -184,11 +186,23 @@ class Host:
             found.kind = kind
         return found
 
-    def add_address(self, link: Link, text: str, mask: str = "") -> None:
-        """Add an address to an interface. An invalid address or a placeholder is stored as ``masked``."""
+    def add_address(self, link: Link, text: str, mask: str = "", *, needs_prefix: bool = True) -> None:
+        """Add an address to an interface. An invalid address or a placeholder is stored as ``masked``.
+
+        Without a prefix length, some tools reject an address and others derive a length from its class.
+        ``needs_prefix`` is false if the tool is known to configure a single address.
+        """
         link.addresses.append(address(text, mask))
         if link.addresses[-1] == "masked":
             self.decision.matters_on_change("this address is invalid")
+        elif mask or "/" in text:
+            link.without_prefix.discard(text)
+        elif needs_prefix:
+            link.without_prefix.add(text)
+            self.decision.doubt_if(
+                lambda: text in link.without_prefix,
+                "an address without a prefix length is rejected or gets a default length",
+            )
 
     def expect_kind(self, link: Link, kind: Kind | None) -> None:
         """Mark the current line as not understood if other lines give an interface a different type.

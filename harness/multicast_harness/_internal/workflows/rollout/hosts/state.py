@@ -36,6 +36,7 @@ from multicast_harness._internal.workflows.rollout.hosts.routes import (
     route_terms,
     routed_prefixes,
 )
+from multicast_harness._internal.workflows.rollout.hosts.validation import new_invalid_values
 
 _DYNAMIC = {"dhcp": "the DHCP address", "dhcp6": "the automatic IPv6 address"}
 _MAX_MTU = 65535
@@ -162,6 +163,8 @@ class HostComparison:
 
     def differences(self) -> Iterator[Difference]:
         """Yield the differences that remove connectivity or put it at risk."""
+        for name, subject, reason, is_certain in new_invalid_values(self._old.device, self._new.device):
+            yield Difference(Severity.LOSS if is_certain else Severity.UNVERIFIED, name, subject, reason)
         yield from self._compare_addresses()
         yield from self._compare_guests()
         yield from self._compare_bare_ports()

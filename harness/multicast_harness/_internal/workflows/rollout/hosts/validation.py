@@ -1,0 +1,65 @@
+"""Validate the typed values of a host's interfaces, whichever configuration format they come from."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import suppress
+from ipaddress import ip_interface
+from typing import NamedTuple
+
+from multicast_harness._internal.site.devices import Device
+from multicast_harness._internal.site.hosts import HostInterface
+from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
+
+_MAX_NAME_BYTES = 15
+_MIN_MTU = 68
+_MAX_MTU = 65535
+_PLACEHOLDER_MARKS = frozenset("{$<*")
+
+
+class InvalidValue(NamedTuple):
+    """A value that the kernel rejects or cannot use. ``is_certain`` is false if it may work on some hosts."""
+
+    interface: str
+    subject: str
+    reason: str
+    is_certain: bool
+
+
+def new_invalid_values(old: Device, new: Device) -> list[InvalidValue]:
+    """Return the invalid values that a change introduces."""
+    known = {value for interface in old.network.interfaces.values() for value in _validate(interface)}
+    values = (value for interface in new.network.interfaces.values() for value in _validate(interface))
+    return [value for value in values if value not in known]
+
+
+def _is_valid_name(name: str) -> bool:
+    """Apply the kernel's ``dev_valid_name``."""
+    has_separator = any(character in "/:" or character.isspace() for character in name)
+    fits = len(name.encode(errors="replace")) <= _MAX_NAME_BYTES
+    return fits and name not in {"", ".", ".."} and not has_separator
+
+
+def _validate(interface: HostInterface) -> Iterator[InvalidValue]:
+    name = interface.name
+    # An alias such as eth0:1 is the label of an address.
+    if not _is_valid_name(name if interface.kind else name.partition(":")[0]):
+        reason = f"the kernel rejects the name {name}; use at most 15 bytes, without spaces, / or :"
+        # A card can have a long alternative name, and netplan can refer to it by an arbitrary ID.
+        is_certain = bool(interface.kind) and _PLACEHOLDER_MARKS.isdisjoint(name)
+        yield InvalidValue(name, "invalid name", reason, is_certain)
+    if interface.vlan is not None and interface.vlan > MAX_VLAN_ID:
+        reason = f"the kernel rejects the VLAN ID {interface.vlan} of {name}"
+        yield InvalidValue(name, "invalid VLAN", reason, is_certain=True)
+    # The loopback interface has other limits, and 0 can select the default.
+    if interface.mtu and name != "lo" and not _MIN_MTU <= interface.mtu <= _MAX_MTU:
+        reason = f"the kernel rejects the MTU {interface.mtu} of {name}"
+        yield InvalidValue(name, "invalid MTU", reason, is_certain=False)
+    for text in interface.addresses or ():
+        with suppress(ValueError):
+            address = ip_interface(text)
+            network = address.network
+            has_broadcast = network.version == 4 and network.num_addresses > 2  # RFC 3021
+            if address.ip.is_multicast or (has_broadcast and address.ip == network.broadcast_address):
+                reason = f"{text} on {name} is not a unicast address"
+                yield InvalidValue(name, text, reason, is_certain=False)
