@@ -42,7 +42,7 @@ network:
 
 
 def test_ignored_change_is_listed_in_a_note(check_switches):
-    report = check_switches(SWITCH, SWITCH.replace("input ssh", "input none"))
+    report = check_switches(SWITCH, SWITCH.replace("input ssh", "input ssh telnet"))
     assert report.status == "passed"
     assert [note.count(":22") for note in report.result.notes] == [1]
 
@@ -226,3 +226,60 @@ def test_login_filter_that_admits_fewer_hosts_is_unverified(check_switches, entr
 def test_larger_mtu_must_be_possible(check_hosts, mtu, status):
     host = "auto eno1\niface eno1 inet static\n address 10.0.10.11/24\n mtu {}\n"
     assert check_hosts(host.format(9000), host.format(mtu)).status == status
+
+
+@pytest.mark.parametrize(
+    ("stanza", "status"),
+    [
+        ("iface vmbr_ceph_store inet manual\n bridge-ports none", "passed"),
+        ("iface vmbr_ceph_stores inet manual\n bridge-ports none", "failed"),
+        ("iface enx001122334455.30 inet manual", "failed"),
+        ("iface eno1.4095 inet manual", "failed"),
+        ("iface eno2 inet manual\n mtu 15", "unverified"),
+        ("iface eno2 inet static\n address 10.0.20.255/24", "unverified"),
+        ("iface eno2 inet static\n address 10.0.20.11", "unverified"),
+        ("iface eno2 inet static\n address 10.0.20.11\n netmask 255.255.255.0", "passed"),
+        ("iface eno2 inet static\n address 10.0.20.11\n netmask 255.255.255.255", "passed"),
+    ],
+)
+def test_new_interface_needs_valid_values(check_hosts, stanza, status):
+    host = "auto eno1\niface eno1 inet static\n address 10.0.10.11/24\n"
+    assert check_hosts(host, f"{host}auto {stanza.split()[1]}\n{stanza}\n").status == status
+
+
+@pytest.mark.parametrize(("address", "status"), [("10.0.20.11/32", "passed"), ("10.0.20.11", "unverified")])
+def test_netplan_address_needs_a_prefix_length(check_hosts, address, status):
+    new = NETPLAN.replace("10.0.10.11/24", f"10.0.10.11/24, {address}")
+    assert check_hosts({"01.yaml": NETPLAN}, {"01.yaml": new}).status == status
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "status"),
+    [
+        ("input ssh", "input none", "unverified"),
+        ("input ssh", "input telnet", "unverified"),
+        ("input ssh", "input ssh\n access-class 10 in", "unverified"),
+        ("input ssh", "input ssh\n no exec", "unverified"),
+        ("input ssh", "input ssh\naaa authentication login default group tacacs+", "unverified"),
+        ("username ann secret 5 x\n", "", "unverified"),
+        ("input ssh", "input ssh telnet", "passed"),
+        ("input ssh", "input ssh\n exec-timeout 10 0", "passed"),
+        ("secret 5 x", "secret 5 y\nusername bob secret 5 z", "passed"),
+    ],
+)
+def test_change_that_can_reject_logins_is_unverified(check_switches, old, new, status):
+    switch = f"{SWITCH}username ann secret 5 x\n"
+    assert check_switches(switch, switch.replace(old, new)).status == status
+
+
+@pytest.mark.parametrize(
+    ("setting", "status"),
+    [
+        ("ssh disabled=yes", "unverified"),
+        ("ssh address=10.9.0.0/24", "unverified"),
+        ("ftp disabled=yes", "passed"),
+    ],
+)
+def test_restricted_routeros_login_service_is_unverified(check_switches, setting, status):
+    old = "/interface bridge\nadd name=br0\n/interface bridge port\nadd bridge=br0 interface=ether1\n"
+    assert check_switches(old, f"{old}/ip service\nset {setting}\n").status == status

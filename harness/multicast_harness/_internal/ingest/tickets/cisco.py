@@ -104,6 +104,7 @@ class CiscoEditor(Editor):
 
     def finish(self) -> None:
         """Report the commands that leave a member with other VLAN settings than its port channel."""
+        super().finish()
         for lag in self.entries if self._platform != _EOS else ():
             for member in self._members(lag):
                 if member in self._edited_members and _vlan_settings(member) != _vlan_settings(lag):
@@ -113,6 +114,11 @@ class CiscoEditor(Editor):
                     self._doubt(reason, self._edited_members[member])
 
     # --- modes ----------------------------------------------------------------------------------------------
+
+    def _track_reload(self, text: str) -> None:
+        if reload := re.match(r"(?i)(?:do )?reload (?:(?P<start>in)|cancel)", text):
+            reason = 'the switch restarts and loses unsaved changes; add "reload cancel" after the change'
+            self._timers = dict.fromkeys(self._causes if reload["start"] else (), reason)
 
     def _execute(self, text: str) -> LineStatus:
         indent, typed = len(text) - len(text.lstrip()), " ".join(text.split())
@@ -125,6 +131,7 @@ class CiscoEditor(Editor):
             text = text.partition(" !")[0]
         for status, pattern in syntax.WITHOUT_EFFECT.items():
             if pattern.fullmatch(typed) or pattern.fullmatch(text):
+                self._track_reload(text)
                 return status
         if text in {"exit", "exit-address-family"}:
             del self._modes[-1:]

@@ -58,6 +58,8 @@ class Editor(ABC):
         self._causes: tuple[Command, ...] = ()
         self._statuses: dict[Command, LineStatus] = {}
         self._texts: list[str] = []
+        self._timers: dict[Command, str] = {}
+        """The commands that undo the change unless a later command stops their timer, with the reasons."""
         self._trial: Editor | None = None
         """A copy that receives the lines which may be command output."""
 
@@ -89,6 +91,9 @@ class Editor(ABC):
     @abstractmethod
     def finish(self) -> None:
         """Record the problems that are only apparent after the last command."""
+        for command, reason in self._timers.items():
+            self._doubt(reason, [command])
+        self._timers.clear()
 
     @abstractmethod
     def settings(self) -> Iterator[tuple[str, Entry]]:

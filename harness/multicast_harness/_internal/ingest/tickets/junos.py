@@ -58,6 +58,7 @@ _REMAINS = re.compile(
 )
 """Matches a statement that stays in the configuration when the last statement below it is deleted."""
 _PORT = re.compile(r"(?:ge|xe|et|fe|mge)-[\d/:]+")
+_UNCONFIRMED = 'Junos rolls this commit back unless it is confirmed; add "commit" after it'
 _RANGE = re.compile(r"\[(\d[\d, -]*)\]")
 
 
@@ -109,6 +110,7 @@ class JunosEditor(Editor):
 
     def finish(self) -> None:
         """Report the deletions that found nothing, and the commands for ports that may not exist."""
+        super().finish()
         for command, path in self._not_found.items():
             if not self._below(path):  # tickets often clear a statement before they set it
                 self._doubt("the configuration does not contain this statement", [command])
@@ -136,6 +138,9 @@ class JunosEditor(Editor):
         match verb, words:
             case "commit", _ if _COMMIT_OPTIONS.fullmatch(rest):
                 self._commits += [list(self.entries)] if self.is_live else []
+                self._timers.clear()  # "commit check" also confirms a commit.
+                if re.search(r"\bconf", re.sub(r'comment (?:"[^"]*"|\S+)', "", rest)):
+                    self._timers = dict.fromkeys(self._causes, _UNCONFIRMED)
                 status = LineStatus.SAVE if self.is_live else LineStatus.READ_ONLY
             case "rollback", () | (_,):
                 self._roll_back(rest or "0")

@@ -19,7 +19,7 @@ from multicast_harness._internal.workflows.rollout.pairing import DevicePair
 from multicast_harness._internal.workflows.rollout.site import Deployment
 from multicast_harness._internal.workflows.rollout.switches.change import SwitchChange
 from multicast_harness._internal.workflows.rollout.switches.fabric import End, addresses
-from multicast_harness._internal.workflows.rollout.switches.login_filters import login_filter_findings
+from multicast_harness._internal.workflows.rollout.switches.login_filters import login_findings
 from multicast_harness._internal.workflows.rollout.switches.loss_findings import Finding, loss_findings
 from multicast_harness._internal.workflows.rollout.switches.multicast_settings import multicast_findings
 from multicast_harness._internal.workflows.rollout.switches.port_settings import (
@@ -90,7 +90,7 @@ class SwitchComparison:
                 yield from self._propagated_deletions(switch)
             yield from spare_port_assumptions(switch)
             yield from routeros_firewall_findings(switch)
-            yield from login_filter_findings(switch.pair)
+            yield from login_findings(switch.pair)
             yield from UnstoredSettings(switch, lambda: self._underlay).findings()
 
     def _propagated_deletions(self, switch: SwitchChange) -> Iterator[Finding]:

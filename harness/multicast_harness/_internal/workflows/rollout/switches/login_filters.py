@@ -1,6 +1,6 @@
 """Find the changes that can lock administrators out of a switch.
 
-The other checks ignore an access list that only restricts logins, because it does not affect forwarding.
+The other checks ignore the settings and access lists for logins, because they do not affect forwarding.
 """
 
 from __future__ import annotations
@@ -9,6 +9,7 @@ from collections.abc import Iterator
 
 from multicast_harness._internal.ingest.configs.base.classify import defined_names, login_filter, rule_for
 from multicast_harness._internal.ingest.configs.base.line_rules import Effect
+from multicast_harness._internal.ingest.configs.base.logins import LoginRole, login_setting
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.draft.redaction import redacted_lines
@@ -16,12 +17,43 @@ from multicast_harness._internal.workflows.rollout.line_diff import Unverified, 
 from multicast_harness._internal.workflows.rollout.pairing import DevicePair
 
 _REASON = "this access list restricts logins to the switch, so administrators may be locked out"
+_SETTING_REASON = "this setting controls logins to the switch, so administrators may be locked out"
 
 
-def login_filter_findings(pair: DevicePair) -> Iterator[Unverified]:
+def login_findings(pair: DevicePair) -> Iterator[Unverified]:
+    """Yield the changes after which a login that works now may be rejected."""
+    yield from dict.fromkeys((*_setting_findings(pair), *_filter_findings(pair)))
+
+
+def _setting_findings(pair: DevicePair) -> Iterator[Unverified]:
+    before, after = _login_settings(pair.old), _login_settings(pair.new)
+    for role in LoginRole:
+        old, new = before[role], after[role]
+        added = [number for key, number in new.items() if key not in old]
+        removed = [number for key, number in old.items() if key not in new]
+        if role is LoginRole.RESTRICTION or (role is LoginRole.METHOD and added):
+            yield from (_finding(pair.new, number, "added", _SETTING_REASON) for number in added)
+        elif role in {LoginRole.METHOD, LoginRole.SERVICE} or len(removed) == len(old):
+            # One remaining account or authentication server is enough to repair the others.
+            yield from (_finding(pair.old, number, "removed", _SETTING_REASON) for number in removed)
+
+
+def _login_settings(configuration: Configuration) -> dict[LoginRole, dict[str, int]]:
+    """Return the first line number of each login setting, by role."""
+    ledger = configuration.ledger
+    settings: dict[LoginRole, dict[str, int]] = {role: {} for role in LoginRole}
+    for line in ledger.lines:
+        for role, key in filter(None, map(login_setting, ledger.clauses(line))):
+            settings[role].setdefault(key, line.number)
+    return settings
+
+
+def _filter_findings(pair: DevicePair) -> Iterator[Unverified]:
     """Yield the permit entries that a login filter loses, and the deny entries that it gains above others."""
     for name in sorted(_login_filters(pair.old) & _login_filters(pair.new)):
         before, after = _entries(pair.old, name), _entries(pair.new, name)
+        if after and not before:  # An undefined or empty access list permits everything.
+            yield _finding(pair.new, min(after), "added")
         last_permit = max((number for number, permits in after.items() if permits), default=0)
         for line in ignored_lines(pair.old, pair.new):
             if before.get(line.number):
@@ -47,6 +79,6 @@ def _entries(configuration: Configuration, name: str) -> dict[int, bool]:
     return entries
 
 
-def _finding(configuration: Configuration, number: int, change: str) -> Unverified:
+def _finding(configuration: Configuration, number: int, change: str, reason: str = _REASON) -> Unverified:
     text = quote(redacted_lines(configuration.ledger)[number])
-    return Unverified(file=configuration.ledger.source, line=number, change=change, text=text, reason=_REASON)
+    return Unverified(file=configuration.ledger.source, line=number, change=change, text=text, reason=reason)

@@ -1,0 +1,72 @@
+"""Parse the statements of a switch that decide whether administrators can log in remotely."""
+
+from __future__ import annotations
+
+import re
+from enum import Enum, auto
+
+from multicast_harness._internal.ingest.configs.base.classify import is_negated, login_filter
+from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
+
+
+class LoginRole(Enum):
+    """The part that a statement plays in a login."""
+
+    RESTRICTION = auto()
+    """The statement can reject a login that would otherwise succeed."""
+    METHOD = auto()
+    """The statement selects how users are authenticated or authorised."""
+    SERVICE = auto()
+    """The statement enables SSH."""
+    ACCOUNT = auto()
+    SERVER = auto()
+
+
+_TERMINAL = r"(?:line|user-interface) (?:vty|ssh|class vty)(?: \d+)* "
+_SERVICE = (
+    r"feature ssh$|ip ssh(?: server)?(?: enable)?$|(?:ssh|stelnet) server(?: enable$| vrf \S+$|$)"
+    rf"|system services ssh\b|{_TERMINAL}(?:transport input|protocol inbound) .*\b(?:ssh|all)\b"
+)
+_PATTERNS = {
+    LoginRole.SERVICE: _SERVICE,
+    LoginRole.METHOD: (
+        r"aaa (?:new-model|authentication (?:login|enable|ssh)|authorization (?:exec|commands))"
+        rf"|{_TERMINAL}(?:login|authorization|authentication-mode)\b|system authentication-order"
+    ),
+    LoginRole.RESTRICTION: (
+        rf"{_TERMINAL}(?:transport input|protocol inbound|rotary|autocommand)|management ssh .*shutdown$"
+        r"|crypto key zeroize|ip authorized-managers|management access-class|(?:ip )?ssh (?:server )?port "
+    ),
+    LoginRole.ACCOUNT: r"(?:username|local-user|system login user) (?P<name>\S+)",
+    LoginRole.SERVER: (
+        r"(?:(?:tacacs|radius)(?:-server host| server)|system (?:tacplus|radius)-server) (?P<name>\S+)"
+    ),
+}
+_ROLES = {role: re.compile(pattern, re.IGNORECASE) for role, pattern in _PATTERNS.items()}
+_JUNOS_RESTRICTION = re.compile(r"system services ssh (?:root-login deny|port |no-password)")
+_ROUTEROS_RESTRICTION = re.compile(
+    r"/(?:ip service(?=.*\b(?:ssh|winbox)\b)|user) .*\b(?:disabled=yes|address=[^\s\"]|port=)"
+)
+_SHELL = re.compile(rf"{_TERMINAL}(?:exec|shell|transport input)$")
+
+
+def login_setting(clause: Clause) -> tuple[LoginRole, str] | None:
+    """Return the role of a statement, and the account, server, service or setting that it identifies.
+
+    Return None if the statement does not affect remote logins.
+    """
+    if _ROUTEROS_RESTRICTION.match(str(clause)):
+        return LoginRole.RESTRICTION, str(clause)
+    text = " ".join((*clause.context, clause.text.partition(" ")[2] if is_negated(clause) else clause.text))
+    if login_filter(clause) or _JUNOS_RESTRICTION.match(text):
+        return LoginRole.RESTRICTION, text
+    role, match = next(((r, m) for r, form in _ROLES.items() if (m := form.match(text))), (None, None))
+    if is_negated(clause):
+        is_closed = role is LoginRole.SERVICE or _SHELL.match(text)
+        return (LoginRole.RESTRICTION, str(clause)) if is_closed else None
+    if role is None or match is None:
+        return None
+    if role is LoginRole.SERVICE:
+        # The other protocols of a terminal line, and the range of lines, do not identify the service.
+        return role, "terminal" if re.match(_TERMINAL, text) else match[0]
+    return role, match.groupdict().get("name") or text
