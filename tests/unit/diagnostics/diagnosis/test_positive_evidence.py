@@ -340,3 +340,73 @@ Full List of Resources:
   * vip (ocf:heartbeat:IPaddr2): Started n1
 """
     assert (diagnose(status).exit_code is ExitCode.PASSED) == is_healthy
+
+
+SCHEDULER = "pacemaker-schedulerd[8]: notice: Actions: "
+ATTRIBUTE = "pacemaker-attrd[7]: notice: Setting "
+
+
+@pytest.mark.parametrize(
+    ("procedure", "start", "recovery"),
+    [
+        (
+            Procedure.RESOURCE_STOP,
+            f"{SCHEDULER}Stop       db     ( n1 )  due to node availability",
+            f"{SCHEDULER}Start      db     ( n2 )",
+        ),
+        (
+            Procedure.DEMOTION,
+            f"{SCHEDULER}Demote     db:0   ( Promoted -> Unpromoted n1 )",
+            f"{CONTROLLER}Initiating promote operation db_promote_0 on n2",
+        ),
+        (Procedure.ATTRIBUTE, f"{ATTRIBUTE}pingd[n2]: 1000 -> 0", f"{ATTRIBUTE}pingd[n2]: 0 -> 1000"),
+    ],
+)
+def test_pacemaker_state_without_recovery_is_unverified(diagnose, procedure, start, recovery):
+    reading = diagnose(log((0, MEMBERS), (100, start)))
+    assert (unfinished(reading), reading.exit_code) == ([procedure], ExitCode.UNVERIFIED)
+    assert procedure not in unfinished(diagnose(log((0, MEMBERS), (100, start), (110, recovery))))
+
+
+@pytest.mark.parametrize(
+    ("restarts", "interval_s", "leaves_corosync", "is_loop"),
+    [(18, 10, False, True), (2, 10, False, False), (4, 3600, False, False), (4, 100, True, False)],
+)
+def test_repeated_restarts_of_pmxcfs_are_reported(diagnose, restarts, interval_s, leaves_corosync, is_loop):
+    group = "pmxcfs[5]: [dcdb] notice: members: 1/5, 2/8"
+    entries = [(0, MEMBERS), (1, f"{group}, 3/9")]
+    for at in range(interval_s, (restarts + 1) * interval_s, interval_s):
+        ring = [(at + 1, "corosync[7]: [QUORUM] Members[2]: 1 2"), (at + 2, MEMBERS)]
+        entries += [(at, group), *(ring if leaves_corosync else ()), (at + 5, f"{group}, 3/{at}")]
+    assert unfinished(diagnose(log(*entries))) == [Procedure.RESTART_LOOP] * is_loop
+
+
+@pytest.mark.parametrize(
+    ("second_role", "attribute", "is_healthy"),
+    [
+        ("Unpromoted", "master-db : 100", True),
+        ("Unpromoted", "db-data-status : STREAMING|SYNC", True),
+        ("Unpromoted", "rack : 0", True),
+        ("Unpromoted", "master-db : -INFINITY", False),
+        ("Unpromoted", "db-status : HS:alone", False),
+        ("Unpromoted", "pingd : 0", False),
+        ("Promoted", "master-db : 100", False),
+    ],
+)
+def test_roles_and_node_attributes_must_be_normal(diagnose, second_role, attribute, is_healthy):
+    status = f"""\
+[root@n1 ~]# pcs status
+Cluster Summary:
+  * Current DC: n1 (version 2.1.7) - partition with quorum
+  * 2 nodes configured
+Node List:
+  * Online: [ n1 n2 ]
+Full List of Resources:
+  * Clone Set: db-clone [db] (promotable):
+    * Promoted: [ n1 ]
+    * {second_role}: [ n2 ]
+Node Attributes:
+  * Node: n2:
+    * {attribute}
+"""
+    assert diagnose(status).exit_code is (ExitCode.PASSED if is_healthy else ExitCode.UNVERIFIED)

@@ -29,10 +29,14 @@ class Procedure(Enum):
         "-u corosync -u pve-cluster",
         inf,
     )
+    RESTART_LOOP = "a series of restarts of pmxcfs on node {}", "-u pve-cluster", inf
     # This is the default of join-integration-timeout, which exceeds that of election-timeout.
     JOIN = "Pacemaker's election or join", "-u corosync -u pacemaker", 180.0
     TRANSITION = "a Pacemaker transition", "-u pacemaker", inf
     OPERATION = "an operation on the resource {}", "-u pacemaker -u pve-ha-lrm", inf
+    RESOURCE_STOP = "the downtime of the resource {}", "-u pacemaker", inf
+    DEMOTION = "a period without a promoted instance of {}", "-u pacemaker", inf
+    ATTRIBUTE = "an abnormal state of the node attribute {}", "-u pacemaker", inf
     SHUTDOWN = "Pacemaker's shutdown", "-u pacemaker", inf
     # The Proxmox VE HA manager waits for a lock that expires after 120 s.
     FENCING = "the fencing of {}", "-u pacemaker -u pve-ha-crm", 180.0
@@ -75,5 +79,7 @@ class UnfinishedProcedure:
 
     def describe(self) -> str:
         """Describe the missing completion as a clause."""
+        if self.start.procedure is Procedure.RESTART_LOOP:
+            return f"{self.start.describe()}, and the logs do not show its cause"
         period = f" in the next {format_duration(self.waited_s)}" if self.waited_s >= 1 else ""
         return f"{self.start.describe()}, and the logs show no completion{period}"

@@ -17,6 +17,13 @@ K = EventKind
 _RESTARTS = frozenset({K.BOOT, K.STARTED, K.STOPPING, K.EXITED})
 _RECENT_S = 3600.0
 """The period for which a stalled procedure is still reported after a restart has ended it."""
+_CLUSTER_WIDE = frozenset(
+    {Procedure.FENCING, Procedure.RESOURCE_STOP, Procedure.DEMOTION, Procedure.ATTRIBUTE}
+)
+"""The procedures whose completion any node can log."""
+_LOOP_DEPARTURES = 3
+_LOOP_S = 900.0
+"""The period within which repeated departures from a process group count as a restart loop."""
 
 
 def find_unfinished(
@@ -31,8 +38,8 @@ def find_unfinished(
     for log, node, shift_s in logs:
         for step in log.steps:
             time_s = None if step.time_s is None else step.time_s + shift_s
-            # Any node can complete a fencing action. Undated lines have an order only within their file.
-            scope = "" if step.procedure is Procedure.FENCING else node
+            # Undated lines have an order only within their file.
+            scope = "" if step.procedure in _CLUSTER_WIDE else node
             file = step.at.source if step.at is not None and time_s is None else None
             key = (step.procedure, "" if step.members else step.target, scope, file)
             series.setdefault(key, []).append(replace(step, where=node, time_s=time_s))
@@ -58,20 +65,32 @@ def find_unfinished(
 
 
 def _departures(lists: Sequence[ProcedureStep]) -> Iterator[tuple[ProcedureStep, None]]:
-    """Yield a start for each node that has left a process group, unless it has also left corosync."""
+    """Yield a start for each node that has left a process group for good or repeatedly.
+
+    A departure does not count if the node has also left corosync.
+    """
+    history: dict[str, list[ProcedureStep]] = {}
     absent: dict[str, ProcedureStep] = {}
     previous: frozenset[str] = frozenset()
     ring = None
     for step in lists:
         if step.target == COROSYNC_GROUP:
             ring = step.members
+            for node in absent.keys() - ring:
+                history[node] = [start for start in history.get(node, ()) if start is not absent[node]]
             continue
         absent = {node: start for node, start in absent.items() if node not in step.members}
-        absent |= {
-            node: replace(step, target=node, is_start=True) for node in sorted(previous - step.members)
-        }
+        for node in sorted(previous - step.members):
+            absent[node] = replace(step, target=node, is_start=True)
+            if ring is None or node in ring:
+                history.setdefault(node, []).append(absent[node])
         previous = step.members
     yield from ((start, None) for node, start in absent.items() if ring is None or node in ring)
+    for starts in history.values():
+        for first, last in zip(starts, starts[_LOOP_DEPARTURES - 1 :], strict=False):
+            if (last.time_s or 0) - (first.time_s or 0) <= _LOOP_S:
+                yield replace(first, procedure=Procedure.RESTART_LOOP), None
+                break
 
 
 def _open_starts(

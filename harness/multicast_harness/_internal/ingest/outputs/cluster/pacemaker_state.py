@@ -21,6 +21,7 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.pacemaker impo
 from multicast_harness._internal.diagnostics.diagnosis.review.gaps import GapKind
 from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.ingest.outputs.cluster.node_attributes import is_normal_attribute
 from multicast_harness._internal.secrets import redact
 from multicast_harness._internal.terminal import replace_unprintable
 
@@ -85,6 +86,14 @@ class _Status:
         reason = replace_unprintable(redact(stated))[:_MAX_REASON_LENGTH]
         node = node if re.fullmatch(r"[\w.-]{1,100}", node) else ""
         self.add(line, S.ACTION_FAILED, resource, action=action, node=node, reason=reason)
+
+    def check_attribute(self, line: Line, name: str, value: str) -> None:
+        """Report a node attribute unless it is known to be normal."""
+        is_normal = is_normal_attribute(name, value)
+        if is_normal is None:
+            self.sheet.report(line, "the meaning of custom node attributes", GapKind.NOT_CHECKED)
+        elif not is_normal:
+            self.sheet.report(line, "the node attribute shows an abnormal or unknown state")
 
     def evaluate(self) -> None:
         """Add the facts and gaps for the nodes in standby and for the resources."""
@@ -154,8 +163,8 @@ class _Status:
         if settled and any(instance.role in _UNPROMOTED for instance in active):
             self.add(active[0].line, S.NOT_PROMOTED, name)
         elif len({node for item in active if item.role in _PROMOTED for node in item.nodes}) > 1:
-            subject = "whether a resource may have several promoted instances"
-            self.sheet.report(active[0].line, subject, GapKind.NOT_CHECKED)
+            reason = "the resource is promoted on several nodes, which is safe only if promoted-max allows it"
+            self.sheet.report(active[0].line, reason)
 
 
 def _has_hole(active: Sequence[_Instance], stopped: Sequence[_Instance]) -> bool:
@@ -212,7 +221,7 @@ _NORMAL = re.compile(
     r"|(?:corosync|pacemaker|pacemaker_remote|sbd): active/\w+$|pcsd: \w+/\w+$"
 )
 _NORMAL_IN_SECTION = {
-    "Node Attributes:": re.compile(r"(?:\+ )?[\w#.:-]+\s+:(?!.*Connectivity is)"),
+    "Node Attributes:": re.compile(r"(?:\+ )?(?P<name>[\w#.:-]+)\s+:(?!.*Connectivity is)\s*(?P<value>\S*)"),
     "Migration Summary:": re.compile(r"[\w.:-]+: migration-threshold=\d+:?$"),
     "Operations:": re.compile(r"[\w.:-]+: migration-threshold=\d+:?$|(?:\+ )?\(-?\d+\) \w+:"),
     "Tickets:": re.compile(r"[\w.-]+:?\s+(?:granted|revoked)\b"),
@@ -264,8 +273,10 @@ class _TextParser:
             self._clone = None
         known = _NORMAL_IN_SECTION.get(self._section)
         self._read_summary(text)
-        if _NORMAL.match(text) or (known is not None and known.match(text)):
+        if _NORMAL.match(text):
             self._sheet.at(line)
+        elif known is not None and (entry := known.match(text)):
+            self._read_entry(line, entry)
         elif reason := next((reason for form, reason in _ABNORMAL if form.match(text)), ""):
             self._sheet.report(line, reason)
         elif text.startswith("Current DC: NONE"):
@@ -284,6 +295,11 @@ class _TextParser:
             self._read_node(line, node)
         else:
             self._read_resource(line, text)
+
+    def _read_entry(self, line: Line, entry: re.Match[str]) -> None:
+        self._sheet.at(line)
+        if self._section == "Node Attributes:":
+            self.status.check_attribute(line, entry["name"], entry["value"])
 
     def _read_summary(self, text: str) -> None:
         if count := _CONFIGURED.match(text):
@@ -483,6 +499,8 @@ def check_xml(sheet: ParseContext) -> None:
             status.controller = values.get("name", "")
         elif name == "last_update":
             status.local_time_s = parse_date(values.get("time", ""))
+        elif name == "attribute":
+            status.check_attribute(line, values.get("name", ""), values.get("value", ""))
         elif name == "failure":
             _xml_failure(status, line, values)
     if name not in {"/crm_mon", "/pacemaker-result"}:

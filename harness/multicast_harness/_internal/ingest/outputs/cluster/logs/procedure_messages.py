@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.procedures import COROSYNC_GROUP, Procedure
 from multicast_harness._internal.ingest.outputs.cluster.logs.host_messages import PACEMAKER_DAEMONS
 from multicast_harness._internal.ingest.outputs.cluster.logs.rules import Step
+from multicast_harness._internal.ingest.outputs.cluster.node_attributes import is_normal_attribute
 from multicast_harness._internal.site import corosync_messages as shared
 
 _Rule = tuple[re.Pattern[str], Procedure, bool]
@@ -22,6 +23,12 @@ _SYNCHRONISED = r"Completed service synchronization|Members\[\d"
 _GROUP = r"\[(?P<target>dcdb|status)\] \w+: "
 _RESOURCE = r"(?P<target>[\w.:-]{1,100})"
 _OPERATION = rf"(?:start|stop|promote|demote|migrate_to|migrate_from) operation for {_RESOURCE} on "
+_PLANNED = r"(?:(?:Log)?Actions?:\s+)?(?:\* +)?"
+_PRIMITIVE = r"(?P<target>[\w.-]{1,100})"
+_ATTRIBUTE = re.compile(
+    r"(?:[a-z]+: )?Setting (?P<target>(?P<name>[\w#.:-]{1,100})\[[\w.-]{1,64}\])"
+    r"(?: in \w+)?: .* -> (?P<value>\S+)"
+)
 _ENTERS = r"State transition \w+ -> S_"
 _STOPPED = rf"{_ENTERS}(?:STOPPING|TERMINATE)|Shutdown complete|Starting Pacemaker"
 
@@ -76,6 +83,25 @@ _PACEMAKER = (
         starts=[rf"Requesting local execution of {_OPERATION}"],
         ends=[rf"Result of {_OPERATION}"],
     ),
+    # The scheduler logs "Move" or "Restart" if it plans a start. Clone instances stop with their nodes.
+    *_procedure(
+        Procedure.RESOURCE_STOP,
+        starts=[rf"{_PLANNED}Stop\s+{_PRIMITIVE}\s+\("],
+        ends=[
+            rf"{_PLANNED}(?:Start|Move|Migrate|Recover|Restart)\s+{_PRIMITIVE}\s+\((?!.*blocked)",
+            rf"Initiating start operation {_PRIMITIVE}_start_0",
+            rf"Result of start operation for {_PRIMITIVE} on \S+ (?:ok|0 )",
+        ],
+    ),
+    *_procedure(
+        Procedure.DEMOTION,
+        starts=[rf"{_PLANNED}(?:Stop|Demote)\s+{_PRIMITIVE}:\d+\s+\(\s*(?:Promoted|Master) "],
+        ends=[
+            rf"{_PLANNED}Promote\s+{_PRIMITIVE}:\d+\s+\((?!.*blocked)",
+            rf"Initiating promote operation {_PRIMITIVE}(?::\d+)?_promote_0",
+            rf"Result of promote operation for {_PRIMITIVE} on \S+ (?:ok|0 )",
+        ],
+    ),
     *_procedure(
         Procedure.JOIN,
         starts=[rf"{_ENTERS}(?:PENDING|ELECTION|INTEGRATION|FINALIZE_JOIN)"],
@@ -119,6 +145,10 @@ def find_steps(program: str, text: str) -> tuple[Step, ...]:
     for pattern, procedure, is_start in _RULES.get(program, ()):
         if match := pattern.match(text):
             steps.append(Step(procedure, match.groupdict().get("target", ""), is_start))
+    if program in {"pacemaker-attrd", "attrd"} and (match := _ATTRIBUTE.match(text)):
+        is_normal = is_normal_attribute(match["name"], match["value"])
+        is_abnormal = is_normal is False and match["value"] != "(unset)"
+        steps.append(Step(Procedure.ATTRIBUTE, match["target"], is_start=is_abnormal))
     if program in _MEMBER_LISTS:
         group, pattern = _MEMBER_LISTS[program]
         if match := pattern.match(text):
