@@ -261,6 +261,7 @@ def test_netplan_address_needs_a_prefix_length(check_hosts, address, status):
         ("input ssh", "input ssh\n access-class 10 in", "unverified"),
         ("input ssh", "input ssh\n no exec", "unverified"),
         ("input ssh", "input ssh\naaa authentication login default group tacacs+", "unverified"),
+        ("input ssh", "input ssh\naaa new-model", "unverified"),
         ("username ann secret 5 x\n", "", "unverified"),
         ("input ssh", "input ssh telnet", "passed"),
         ("input ssh", "input ssh\n exec-timeout 10 0", "passed"),

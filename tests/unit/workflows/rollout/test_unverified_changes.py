@@ -188,10 +188,9 @@ def test_a_change_outside_the_model_is_unverified_at_its_line(check, addition):
 @pytest.mark.parametrize(
     "text",
     [
-        LEFT + "ntp server 192.0.2.1\nsnmp-server community s RO\nlogging host 192.0.2.2\naaa new-model\n",
+        LEFT + "ntp server 192.0.2.1\nsnmp-server community s RO\nlogging host 192.0.2.2\n",
         LEFT + "banner motd ^C\n shutdown\n^C\n",
-        LEFT
-        + "ip access-list standard MGMT\n permit 192.0.2.0 0.0.0.255\nline vty 0 4\n access-class MGMT in\n",
+        LEFT + "ip access-list standard MGMT\n permit 192.0.2.0 0.0.0.255\nline vty 0 4\n exec-timeout 5\n",
         LEFT + f"{SPARE} shutdown\n",
         LEFT + f"{SPARE} description camera\n switchport access vlan 10\n switchport port-security\n",
         LEFT + f"vlan 77\n name new\n{UPLINK} switchport trunk allowed vlan add 77\n",
