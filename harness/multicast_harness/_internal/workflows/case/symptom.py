@@ -5,7 +5,9 @@ from __future__ import annotations
 import math
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
+from enum import StrEnum
 from itertools import combinations
+from typing import NamedTuple
 
 from multicast_harness._internal.analysis.verdicts.phrases import listed
 from multicast_harness._internal.analysis.verdicts.redundancy import DownLink, describe_down_links
@@ -46,6 +48,22 @@ class View:
         return self.is_quorate is False or (self.count is not None and self.count < size)
 
 
+class Direction(NamedTuple):
+    """One direction of a corosync link between two nodes."""
+
+    link: int
+    sender: str
+    receiver: str
+
+
+class Delivery(StrEnum):
+    """How many of the packets in one direction arrive."""
+
+    ALL = "all"
+    SOME = "some"
+    NONE = "none"
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Symptom:
     """The state of a cluster with ``size`` nodes, as far as it is known.
@@ -65,6 +83,14 @@ class Symptom:
     is_disturbed: bool = False
     stopped: tuple[str, ...] = ()
     healthy_now: str = ""
+    is_stalled: bool = False
+    """Whether a ring currently retransmits, loses its token or re-forms, so that messages are delayed."""
+    directions: Mapping[Direction, Delivery] = field(default_factory=dict)
+    """The current delivery of small unicast packets, in the directions for which it is known."""
+    receive_errors: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    """The adapters of each node that count a significant number of damaged frames."""
+    paused: tuple[str, ...] = ()
+    """The nodes on which corosync was not scheduled during the current incident."""
 
     @property
     def has_cluster_fault(self) -> bool:

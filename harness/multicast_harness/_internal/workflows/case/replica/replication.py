@@ -24,7 +24,6 @@ from multicast_harness._internal.errors import HarnessError, HostError
 from multicast_harness._internal.ingest.bundles.names import has_archive_suffix
 from multicast_harness._internal.reporting.case import (
     CaseFix,
-    FixStep,
     ReplicaCause,
     ReplicaReport,
     ReplicaStatus,
@@ -32,6 +31,7 @@ from multicast_harness._internal.reporting.case import (
 from multicast_harness._internal.site.flows import Flow
 from multicast_harness._internal.terminal import replace_unprintable
 from multicast_harness._internal.workflows.case.reading import Reading
+from multicast_harness._internal.workflows.case.replica.fix_steps import fix_step, remedy
 from multicast_harness._internal.workflows.case.replica.symptom import (
     affected_hosts,
     describe_replica,
@@ -44,7 +44,7 @@ from multicast_harness._internal.workflows.replica.investigation import (
     NoReplicaError,
     investigate,
 )
-from multicast_harness._internal.workflows.replica.kernel_state.model import Change, HostState, Suspect
+from multicast_harness._internal.workflows.replica.kernel_state.model import HostState
 from multicast_harness._internal.workflows.replica.other_applications import (
     flow_application,
     vrrp_application,
@@ -110,7 +110,7 @@ class Replication:
         findings = self.investigation.findings
         if not findings.repairs:
             return None
-        steps = [_step(suspect, change) for suspect, change in findings.corrections]
+        steps = [fix_step(suspect, change) for suspect, change in findings.corrections]
         others = (cause for cause in reading.assessment.faults if cause.key != CAUSE_KEY)
         remaining = [f"{cause.title}; to fix it, {cause.kind.remedy}" for cause in others]
         if not findings.heals:
@@ -133,7 +133,7 @@ class Replication:
         if any(step.commands and not step.notes for step in steps):
             notes.append(_NOT_PERSISTENT)
         return CaseFix(
-            text="; also ".join(dict.fromkeys(_remedy(suspect) for suspect, _ in findings.corrections)),
+            text="; also ".join(dict.fromkeys(remedy(suspect) for suspect, _ in findings.corrections)),
             is_verified=self.is_conclusive and findings.is_verified and not omissions,
             tested_in="replica",
             steps=tuple(steps),
@@ -304,7 +304,7 @@ def _causes(investigation: Investigation, *, is_reproduced: bool) -> Iterator[Ca
             title=f"on {suspect.host}, {text} {effect}",
             command="",
             tells="",
-            remedy=_remedy(suspect),
+            remedy=remedy(suspect),
         )
         yield Cause(
             kind=kind,
@@ -323,24 +323,3 @@ def _superseded(cause: Cause) -> Cause:
     if cause.kind.level is Level.CAUSE:
         return replace(cause, doubtful=True)
     return replace(cause, explained_by=(CAUSE_KEY,))
-
-
-def _remedy(suspect: Suspect) -> str:
-    if suspect.reset.instruction and not suspect.reset.commands:
-        return replace_unprintable(suspect.reset.instruction)
-    if suspect.repairs is not None:
-        return f"exempt the traffic from the responsible firewall rule on {suspect.host}"
-    return f"correct {replace_unprintable(suspect.text)} on {suspect.host}"
-
-
-def _step(suspect: Suspect, change: Change) -> FixStep:
-    text = replace_unprintable(suspect.text)
-    instruction = replace_unprintable(change.instruction)
-    action = _remedy(suspect) if suspect.repairs is None else f"exempt the traffic from {text}"
-    return FixStep(
-        device=suspect.host,
-        text=action if change.commands else instruction or f"remove {text}",
-        commands=tuple(map(str, change.commands)),
-        undo=tuple(map(str, change.undo)),
-        notes=(instruction,) if instruction and change.commands else (),
-    )

@@ -51,6 +51,14 @@ class Edit:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class LastingChange:
+    """A change for the tool that owns a setting. ``lines`` are its commands, or the lines of its file."""
+
+    text: str
+    lines: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Change:
     """A change to one host.
 
@@ -64,6 +72,8 @@ class Change:
     edits: tuple[Edit, ...] = ()
     connects: tuple[str, ...] = ()
     instruction: str = ""
+    lasting: LastingChange | None = None
+    """The change that survives a reboot, if ``commands`` affect only the running host."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
