@@ -21,6 +21,7 @@ from multicast_harness._internal.diagnostics.collect.state import collect_sysctl
 
 GUEST_INTERFACE = re.compile(r"(?:tap|macvtap|veth|vnet|vif|fw(?:br|ln|pr)|cali|lxc|q(?:br|vb|vo)).*")
 """Matches the names that hypervisors and container runtimes give to the interfaces of their guests."""
+_RELEVANT_ENTRY = re.compile(rf" (?:static|permanent)\b| dev {GUEST_INTERFACE.pattern}")
 _MAX_INTERFACES = 48
 _FILES = (
     "/proc/net/xfrm_stat",
@@ -67,7 +68,7 @@ def _items(ask: Ask, node: Node) -> Iterator[Item]:
         Command(name="ip-neighbour-proxy.txt", line="ip neigh show proxy", scrub=str),
         # "ip xfrm state" would print keys.
         Command(name="ip-xfrm-policy.txt", line="ip xfrm policy", scrub=str, skipped=no_ipsec),
-        Command(name="bridge-fdb.txt", line="bridge fdb show", scrub=_static_entries),
+        Command(name="bridge-fdb.txt", line="bridge fdb show", scrub=_relevant_entries),
         Command(name="tc-qdisc.txt", line="tc qdisc show", scrub=str),
     ]
     *items, qdiscs = run_commands(ask, commands)
@@ -80,9 +81,9 @@ def _items(ask: Ask, node: Node) -> Iterator[Item]:
     yield collect_sysctls(ask, (*_SYSCTLS, *patterns))
 
 
-def _static_entries(text: str) -> str:
-    """Remove the learned entries from a forwarding database."""
-    return "".join(line for line in text.splitlines(True) if re.search(r" (?:static|permanent)\b", line))
+def _relevant_entries(text: str) -> str:
+    """Remove the learned entries from a forwarding database, except those that locate the host's guests."""
+    return "".join(filter(_RELEVANT_ENTRY.search, text.splitlines(True)))
 
 
 def _traffic_control_commands(qdiscs: str, interfaces: list[str]) -> list[Command]:
