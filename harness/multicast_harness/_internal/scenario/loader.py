@@ -23,6 +23,7 @@ from multicast_harness._internal.scenario.error_recovery import (
     salvage,
 )
 from multicast_harness._internal.scenario.flow_style import flow
+from multicast_harness._internal.scenario.linux_states import expand_linux_states
 from multicast_harness._internal.scenario.missing_files import describe_missing
 from multicast_harness._internal.scenario.model import Scenario, Variant, VariantRole
 from multicast_harness._internal.scenario.profiles import Profile, is_file, read_profile
@@ -326,7 +327,8 @@ def _variant(
             problems.extend(error.problems)
             tree = _without(merged, frozenset({"topology"}))
             doubts = (doubts or ValidationGaps()) | NO_NETWORK
-    tree = change(tree)
+    # A change edits the expanded commands, and it can add steps that name a state.
+    tree = expand_linux_states(change(expand_linux_states(tree, [])), problems)
     scenario = _check(tree, problems)
     if scenario is None:
         rest = salvage(tree, doubts or ValidationGaps())

@@ -15,6 +15,7 @@ from pydantic import BaseModel, ConfigDict, Field
 from multicast_harness._internal.scenario.fields import Length, Name, Parameter, Texts
 from multicast_harness._internal.scenario.sections.assumptions import AssumptionEntry
 from multicast_harness._internal.scenario.sections.expectations import Expectation
+from multicast_harness._internal.scenario.sections.linux import LinuxState
 from multicast_harness._internal.scenario.sections.network import Network
 from multicast_harness._internal.scenario.sections.programs import Program
 from multicast_harness._internal.scenario.sections.timeline import Step
@@ -124,6 +125,10 @@ class Scenario(Strict):
     variants: dict[Name, Variant] = Field(
         default_factory=dict,
         description="The variants, keyed by name. Each lists its changes to the base scenario.",
+    )
+    linux_states: dict[Name, LinuxState] = Field(
+        default_factory=dict,
+        description='Named commands and files, which a "linux" section or step includes with "state".',
     )
 
 

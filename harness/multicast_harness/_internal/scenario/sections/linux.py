@@ -4,7 +4,7 @@ from typing import Annotated, Self
 
 from pydantic import Discriminator, Field, StringConstraints, Tag, model_validator
 
-from multicast_harness._internal.scenario.fields import DeviceName, OnOff
+from multicast_harness._internal.scenario.fields import DeviceName, Name, OnOff
 from multicast_harness._internal.scenario.strict import Strict
 
 _Verbatim = Annotated[str, StringConstraints(strip_whitespace=False)]
@@ -37,7 +37,17 @@ class LinuxState(Strict):
     )
 
 
-class Linux(LinuxState):
+class _IncludingState(LinuxState):
+    """Commands and files that can include named states. The loader replaces ``state`` with their content."""
+
+    state: Name | tuple[Name, ...] = Field(
+        (),
+        description='One or more names from "linux_states". Their commands run first, in order, and "files" '
+        "overrides their files.",
+    )
+
+
+class Linux(_IncludingState):
     """The Linux state of a node or router, which is in effect before the scenario starts."""
 
     managed: OnOff = Field(
@@ -47,13 +57,13 @@ class Linux(LinuxState):
     )
 
 
-class LinuxStep(LinuxState):
+class LinuxStep(_IncludingState):
     """A change to the Linux state of a running node or router."""
 
     node: DeviceName = Field(description="The node or router, or an entry with a count for all its nodes.")
 
     @model_validator(mode="after")
     def _has_changes(self) -> Self:
-        if not (self.commands or self.files):
+        if not (self.commands or self.files or self.state):
             raise ValueError('this step changes nothing; add "commands" or "files"')
         return self

@@ -1,0 +1,81 @@
+"""Expand the references to a scenario's ``linux_states`` in its YAML tree.
+
+The copied commands and files keep their file positions, so later errors point into the named state.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from multicast_harness._internal.errors import Problem
+from multicast_harness._internal.scenario.source import Mapping, Node, Scalar, Sequence, closest, merge, put
+
+
+def expand_linux_states(tree: Mapping, problems: list[Problem]) -> Mapping:
+    """Replace each ``state`` key with the commands and files that it names.
+
+    Unknown names are appended to ``problems``. Values of the wrong type remain for validation to report.
+    """
+    expanded: Node = tree
+    states = dict(_children(tree.get("linux_states")))
+    for path, owner in _owners(tree):
+        section = _get(owner, "linux")
+        if isinstance(section, Mapping) and (named := _named_states(section, states, problems)) is not None:
+            expanded = put(expanded, (*path, "linux"), _combine(named, section))
+    if not isinstance(expanded, Mapping):
+        raise AssertionError("expected the transformed tree to be a mapping")
+    return expanded
+
+
+def _owners(tree: Mapping) -> Iterator[tuple[tuple[str | int, ...], Node]]:
+    """Yield each node, router and timeline step with its path."""
+    for kind in ("nodes", "routers"):
+        for name, device in _children(_get(tree.get("network"), kind)):
+            yield ("network", kind, name), device
+    timeline = tree.get("timeline")
+    for index, step in enumerate(timeline.items if isinstance(timeline, Sequence) else ()):
+        yield ("timeline", index), step
+
+
+def _named_states(section: Mapping, states: dict[str, Node], problems: list[Problem]) -> list[Node] | None:
+    """Return the states that a ``linux`` section names, or None if it has no valid ``state`` key."""
+    written = section.get("state")
+    if written is None:
+        return None
+    names = written.items if isinstance(written, Sequence) else (written,)
+    found = []
+    for name in names:
+        if not isinstance(name, Scalar):
+            continue
+        if name.text in states:
+            found.append(states[name.text])
+        else:
+            remedy = closest(name.text, states) or '; define it under "linux_states"'
+            problems.append(name.where.problem(f'unknown Linux state "{name.text}"{remedy}'))
+    return found if len(found) == len(names) else None
+
+
+def _combine(states: list[Node], section: Mapping) -> Mapping:
+    """Return a ``linux`` section in which the content of ``states`` precedes its own."""
+    entries = {key.text: (key, value) for key, value in section.entries}
+    reference, _ = entries.pop("state")
+    commands: list[Node] = []
+    files: Node = Mapping(entries=(), where=reference.where)
+    for part in (*states, section):
+        if isinstance(listed := _get(part, "commands"), Sequence):
+            commands += listed.items
+        if isinstance(given := _get(part, "files"), Mapping):
+            files = merge(files, given)
+    combined = {"commands": Sequence(items=tuple(commands), where=reference.where), "files": files}
+    for name, value in combined.items():
+        key, own = entries.get(name, (Scalar(value=name, text=name, where=reference.where), value))
+        entries[name] = key, value if type(own) is type(value) else own
+    return Mapping(entries=tuple(entries.values()), where=section.where)
+
+
+def _get(node: Node | None, key: str) -> Node | None:
+    return node.get(key) if isinstance(node, Mapping) else None
+
+
+def _children(node: Node | None) -> list[tuple[str, Node]]:
+    return [(key.text, value) for key, value in node.entries] if isinstance(node, Mapping) else []
