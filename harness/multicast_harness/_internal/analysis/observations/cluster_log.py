@@ -23,7 +23,12 @@ from multicast_harness._internal.analysis.observations.model import (
     ToolRequests,
 )
 from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.types.outages import find_outages, find_pauses, is_running
+from multicast_harness._internal.plan.types.outages import (
+    find_cluster_outages,
+    find_outages,
+    find_pauses,
+    is_running,
+)
 
 if TYPE_CHECKING:
     from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
@@ -34,6 +39,7 @@ class ClusterLog:
 
     def __init__(self, records: Iterable[ToolRecord], plan: Plan | None = None) -> None:
         self._outages = {} if plan is None else find_outages(plan.actions)
+        self._stops = {} if plan is None else find_cluster_outages(plan.actions)
         self.pauses = {} if plan is None else find_pauses(plan.actions)
         self._rings: dict[tuple[int, str], list[ClusterFormed]] = {}
         self._quorum: dict[int, dict[str, list[ClusterQuorum]]] = {}
@@ -64,7 +70,7 @@ class ClusterLog:
     def failures(self, cluster: int, at_s: float) -> tuple[ToolEnded, ...]:
         """Return the exit records of a cluster's daemons that failed at or before ``at_s``.
 
-        A daemon is omitted if its node was powered off or rebooted between the exit and ``at_s``.
+        A daemon is omitted if it was restarted, or its node was powered off, between the exit and ``at_s``.
         """
         return tuple(
             end
@@ -75,7 +81,7 @@ class ClusterLog:
     def survives(self, record: ToolRecord, at_s: float) -> bool:
         """Return whether the state in a record still applies at ``at_s``.
 
-        The state ends when the node stops, or when its corosync exits with an error.
+        The state ends when the node stops, or when its corosync is restarted or exits with an error.
         """
         for end in self._failures:
             if (end.tool, end.host) == (record.tool, record.host) and record.at_s <= end.at_s <= at_s:
@@ -83,7 +89,7 @@ class ClusterLog:
         return not self._was_off(record.host, record.at_s, at_s)
 
     def _was_off(self, node: str, from_s: float, until_s: float) -> bool:
-        outages = self._outages.get(node, ())
+        outages = self._stops.get(node, ())
         return any(outage.from_s <= until_s and from_s < outage.until_s for outage in outages)
 
     def members(self, cluster: int, node: str, at_s: float) -> tuple[str, ...]:
@@ -134,10 +140,10 @@ class ClusterLog:
 def continue_numbers(records: Iterable[ToolRecord], plan: Plan) -> Iterator[ToolRecord]:
     """Yield the records, renumbering the messages of each rebooted node as if it had never stopped.
 
-    A node restarts its sequence numbers at 1 after each boot. They must be continuous here, because the
-    scheduled time of a message is derived from its sequence number.
+    A node restarts its sequence numbers at 1 whenever corosync starts. They must be continuous here, because
+    the scheduled time of a message is derived from its sequence number.
     """
-    outages = find_outages(plan.actions)
+    outages = find_cluster_outages(plan.actions)
     if not outages:
         yield from records
         return
@@ -148,7 +154,7 @@ def continue_numbers(records: Iterable[ToolRecord], plan: Plan) -> Iterator[Tool
         boots = [outage.until_s for outage in outages.get(sender, ()) if outage.until_s <= record.at_s]
         if not boots or tool.program != "corosync":
             return 0
-        return max(0, round((boots[-1] - tool.start_of(sender)) / tool.period_s))
+        return max(0, round((max(boots) - tool.start_of(sender)) / tool.period_s))
 
     for record in records:
         if isinstance(record, ToolRequests):

@@ -22,6 +22,7 @@ _POWER_VERBS = {
     ActionKind.SHUTDOWN: "was shut down",
     ActionKind.CRASH: "crashed",
     ActionKind.BOOT: "booted",
+    ActionKind.RESTART_COROSYNC: "restarted corosync",
     ActionKind.PAUSE: "was paused",
     ActionKind.RESUME: "resumed",
 }

@@ -43,9 +43,9 @@ _TIMES = {
 """The corosync.conf key for each ``Times`` field whose key is not simply its name without ``_s``."""
 
 
-def node_files(plan: Plan, tool: PlanCorosync, host: str) -> dict[str, str]:
-    """Return the files that corosync reads on a node, by path."""
-    own, given = tool.on(host), dict(plan.host(host).files)
+def node_files(plan: Plan, tool: PlanCorosync, host: str, at_s: float = 0.0) -> dict[str, str]:
+    """Return the files that corosync reads if it starts on a node at ``at_s``, by path."""
+    own, given = tool.on(host), dict(plan.host_at(host, at_s).files)
     if CONFIG_FILE in given:
         config = f"{given[CONFIG_FILE]}\n{_lab_sections()}"
     else:

@@ -16,7 +16,7 @@ from multicast_harness._internal.net.protocols.probes.output_lines import ProbeE
 from multicast_harness._internal.net.protocols.probes.program import Event, Program
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.model import Plan, PlanHost
-from multicast_harness._internal.plan.types.outages import Outage, find_outages
+from multicast_harness._internal.plan.types.outages import Outage, find_cluster_outages, find_outages
 from multicast_harness._internal.plan.types.tools import PlanTool
 
 
@@ -69,12 +69,16 @@ KILLED = -9
 """The exit status of a program whose host has crashed. ``subprocess`` uses this value for SIGKILL."""
 
 
-def lives(plan: Plan, host: str, start_s: float, stop_s: float) -> Iterator[tuple[float, float, bool]]:
+def lives(
+    plan: Plan, host: str, start_s: float, stop_s: float, *, is_cluster: bool = False
+) -> Iterator[tuple[float, float, bool]]:
     """Yield the periods between ``start_s`` and ``stop_s`` in which a host is running.
 
-    Each period has a start, an end and a flag that is true if the period ends in a crash.
+    Each period has a start, an end and a flag that is true if the period ends in a crash. With
+    ``is_cluster``, a restart of the cluster software also ends a period.
     """
-    for outage in find_outages(plan.actions).get(host, ()):
+    outages = find_cluster_outages(plan.actions) if is_cluster else find_outages(plan.actions)
+    for outage in outages.get(host, ()):
         if outage.from_s >= stop_s:
             break
         if outage.from_s > start_s:

@@ -36,7 +36,7 @@ from multicast_harness._internal.net.protocols.probes.program import Event
 from multicast_harness._internal.plan.types.fencing import DEVICE_FEED_S, PROXMOX_ROUND_S, FencingKind
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.plan.workloads.corosync_fields import host_name
+from multicast_harness._internal.plan.workloads.corosync_fields import CONFIG_FILE, host_name
 from multicast_harness._internal.site.cluster import Transport
 
 _SCRIPT = (
@@ -79,9 +79,9 @@ def _arguments(plan: Plan, tool: PlanCorosync, hosted: ScheduledProgram) -> tupl
         peers[peer if is_duplicate else ids[peer]] = str(address_of(plan.host(peer), tool))
     quorums = [tool.on(name).quorum for name in tool.hosts]
     settings = {
-        "files": node_files(plan, tool, hosted.host),
+        "files": node_files(plan, tool, hosted.host, hosted.start_s),
         "host": hosted.host,
-        "name": _name_in_node_list(plan, tool, hosted.host),
+        "name": _name_in_node_list(plan, tool, hosted.host, hosted.start_s),
         "node_id": ids[hosted.host],
         "peers": peers,
         "cast": own.casts[0].value,
@@ -90,17 +90,18 @@ def _arguments(plan: Plan, tool: PlanCorosync, hosted: ScheduledProgram) -> tupl
         "ring_number": round(hosted.start_s) * _RING_NUMBERS_PER_S if has_rebooted else 0,
         "has_device": own.quorum.device is not None,
         "polls_votes": any(quorum.device is not None or quorum.last_man_standing for quorum in quorums),
-        "may_fail": host.has_linux_state,
-        **_fencing_settings(plan, tool, hosted.host),
+        "may_fail": host.owner in plan.linux_hosts,
+        **_fencing_settings(plan, tool, hosted.host, hosted.start_s),
     }
     return (json.dumps(settings),)
 
 
-def _name_in_node_list(plan: Plan, tool: PlanCorosync, host: str) -> str:
-    return host_name(plan.host(host)) if host in dict(tool.file_ids) else node_name(tool.installed_ids[host])
+def _name_in_node_list(plan: Plan, tool: PlanCorosync, host: str, at_s: float) -> str:
+    node = plan.host_at(host, at_s)
+    return host_name(node) if CONFIG_FILE in dict(node.files) else node_name(tool.installed_ids[host])
 
 
-def _fencing_settings(plan: Plan, tool: PlanCorosync, host: str) -> dict[str, object]:
+def _fencing_settings(plan: Plan, tool: PlanCorosync, host: str, at_s: float) -> dict[str, object]:
     policy = tool.installed_fencing
     if policy is None:
         return {}
@@ -120,7 +121,7 @@ def _fencing_settings(plan: Plan, tool: PlanCorosync, host: str) -> dict[str, ob
     nodes = [
         pacemaker_config.ClusterNode(
             plug=plan.host(name).owner,
-            name=_name_in_node_list(plan, tool, name),
+            name=_name_in_node_list(plan, tool, name, at_s),
             node_id=tool.installed_ids[name],
             delay_s=delays.get(name, 0.0),
         )

@@ -62,7 +62,7 @@ def programs_of(
 
     With ``installed``, the result describes the third-party programs, whose server handles both IP versions
     in one process. A program ends when its host stops. For a service, the result contains a new program
-    instance for each boot of the host.
+    instance for each boot of the host, and for each restart of corosync.
     """
     kind = KINDS[type(tool)]
     most = None if kind.is_service else 1
@@ -73,6 +73,9 @@ def programs_of(
     ]
     for name in tool.hosts:
         chance = random.Random(f"{chance_seed} {tool.number} {name}")  # noqa: S311  must be reproducible
+        periods = lives(
+            plan, name, tool.start_of(name), tool.stop_s, is_cluster=isinstance(tool, PlanCorosync)
+        )
         found.extend(
             ScheduledProgram(
                 host=name,
@@ -82,7 +85,7 @@ def programs_of(
                 stop_s=stop_s,
                 killed=killed,
             )
-            for start_s, stop_s, killed in islice(lives(plan, name, tool.start_of(name), tool.stop_s), most)
+            for start_s, stop_s, killed in islice(periods, most)
         )
     pauses = find_pauses(plan.actions)
     return tuple(paused for hosted in found for paused in _add_pauses(hosted, pauses, plan.duration_s))

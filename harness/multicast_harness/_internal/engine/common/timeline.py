@@ -139,7 +139,11 @@ class Timeline:
             case ActionKind.BOOT:
                 network.reset_host(action.target)
             case (
-                ActionKind.SHUTDOWN | ActionKind.POWER_OFF | ActionKind.POWER_ON | ActionKind.CONTROL_PROGRAM
+                ActionKind.SHUTDOWN
+                | ActionKind.POWER_OFF
+                | ActionKind.POWER_ON
+                | ActionKind.CONTROL_PROGRAM
+                | ActionKind.RESTART_COROSYNC
             ):
                 pass  # programs are stopped and started elsewhere; separate actions change the network
             case _:

@@ -15,6 +15,7 @@ from multicast_harness._internal.plan.settings.linux import read_linux
 from multicast_harness._internal.plan.steps.bond_actions import bond_actions
 from multicast_harness._internal.plan.steps.cable_steps import LinkSteps
 from multicast_harness._internal.plan.steps.changes import Change
+from multicast_harness._internal.plan.steps.cluster_steps import ClusterSteps
 from multicast_harness._internal.plan.steps.forged_packets import Devices, macs, read_forge
 from multicast_harness._internal.plan.steps.late_start import StartupStep
 from multicast_harness._internal.plan.steps.no_ops import NoOpDetector
@@ -77,6 +78,7 @@ class Timeline:
         self._switches = SwitchSteps(names, network, self._idle, mistakes)
         self._cables = LinkSteps(names, network, self._idle, mistakes)
         self._power = PowerSteps(names, self._cables, self._switches, mistakes)
+        self._clusters = ClusterSteps(names, network.hosts, streams.tools, self._power, mistakes)
         self._partitions = PartitionSteps(names, streams.tools, mistakes)
         self.leavers: set[tuple[str, int]] = set()
         """A (node, stream number) pair for every step in the timeline that leaves a group."""
@@ -174,7 +176,7 @@ class Timeline:
         ports = {(end.device, end.port) for end in action.ends} - tree.host_links
         return any(link.a in ports for link in self._network.links)
 
-    def _changes(self, step: Step, at_s: float, loc: Loc) -> tuple[Change, ...]:  # noqa: PLR0911  one per type
+    def _changes(self, step: Step, at_s: float, loc: Loc) -> tuple[Change, ...]:  # noqa: C901, PLR0911, PLR0912  one per type
         """Return the changes that a timeline step makes to the network.
 
         A step normally makes one change, but makes one change per VLAN if it targets a switch with VLANs.
@@ -200,6 +202,8 @@ class Timeline:
                 change = self._cables.repair(names, here)
             case tuple() as names:
                 return self._cables.link(names, here, up=step.link_up is not None)
+            case str() as name if step.restart_corosync is not None:
+                return self._clusters.restart(name, at_s, here)
             case str() as name if step.action in POWER_ACTIONS:
                 return self._power.changes(step, name, here)
             case str() as name:
@@ -273,12 +277,8 @@ class Timeline:
                 continue
             owner = owners.get(name, name)
             self._power.check_running(owner, (*loc, "node"))
-            for tool in self._streams.tools if files else ():
-                if owner in map(owners.get, tool.hosts):
-                    message = (
-                        f"{tool.name} reads the files of {owner} only once; set them on the node instead"
-                    )
-                    self._mistakes.add((*loc, "files"), message, key=True)
+            if files:
+                self._clusters.check_files(owner, files, (*loc, "files"))
             changes.append(
                 Change(
                     kind=ActionKind.LINUX,

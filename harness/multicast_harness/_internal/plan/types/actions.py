@@ -39,6 +39,7 @@ class ActionKind(Enum):
     LEAVE = "leave"
     RESTART_SWITCH = "restart switch"
     RESTART_NODE = "restart node"
+    RESTART_COROSYNC = "restart corosync"
     FORGE = "forge"
     CHANGE_OVER = "change over"
     REPORT_AGAIN = "report again"
@@ -111,6 +112,7 @@ class Action:
     - TOPOLOGY_CHANGE: the spanning tree notifies the switch ``target``.
     - JOIN/LEAVE: the node ``target`` joins or leaves the group of the stream numbered ``stream``.
     - RESTART_SWITCH/NODE: ``target`` restarts.
+    - RESTART_COROSYNC: the cluster software on the host ``target`` exits, and starts again shortly after.
     - FORGE: the host ``target`` sends ``forgery``.
     - CHANGE_OVER: from now on, the bond ``target`` uses only the member links listed in ``ends``.
     - REPORT_AGAIN: the host ``target`` immediately reports all of its memberships.

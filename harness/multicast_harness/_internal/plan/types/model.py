@@ -10,7 +10,7 @@ All classes that make up a plan can be imported from this module.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from ipaddress import IPv4Interface
 from pathlib import Path
@@ -251,6 +251,15 @@ class Plan:
     def host_with(self, address: Address) -> PlanHost | None:
         """Return the interface that has an IPv4 or IPv6 address, or None if no host has the address."""
         return self._by_address.get(address)
+
+    def host_at(self, name: str, at_s: float) -> PlanHost:
+        """Return an interface with the files that its host has at ``at_s``, after the steps of that time."""
+        host = self.host(name)
+        files = dict(host.files)
+        for action in self.actions:
+            if action.target == host.owner and action.at_s <= at_s:
+                files.update(action.files)
+        return replace(host, files=tuple(files.items()))
 
     def interfaces_of(self, name: str) -> tuple[PlanHost, ...]:
         """Return all interfaces of the node or router that owns the named interface.

@@ -1,12 +1,15 @@
-"""The periods in which hosts are switched off or paused."""
+"""The periods in which hosts are switched off or paused, or restart their cluster software."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.plan.types.actions import Action, ActionKind
+
+RESTART_S = 2.0
+"""The time from a ``restart_corosync`` step to the new start. Corosync needs about 1 s to exit."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -42,6 +45,20 @@ def find_outages(actions: Iterable[Action]) -> Outages:
             found[action.target] = (*before, outage)
         elif action.kind is ActionKind.BOOT:
             found[action.target] = (*before[:-1], replace(before[-1], until_s=action.at_s))
+    return found
+
+
+def find_cluster_outages(actions: Sequence[Action]) -> Outages:
+    """Return the periods in which each host runs no cluster software: its outages and its restarts.
+
+    The periods are sorted by their start, and can overlap.
+    """
+    found = dict(find_outages(actions))
+    for action in actions:
+        if action.kind is ActionKind.RESTART_COROSYNC:
+            restart = Outage(from_s=action.at_s, until_s=action.at_s + RESTART_S, clean=True)
+            periods = (*found.get(action.target, ()), restart)
+            found[action.target] = tuple(sorted(periods, key=lambda outage: outage.from_s))
     return found
 
 

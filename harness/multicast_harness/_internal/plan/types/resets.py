@@ -26,6 +26,7 @@ _NEEDS_POWER = frozenset(
         *_QUERIER_STATES,
         ActionKind.PAUSE,
         ActionKind.RESTART_NODE,
+        ActionKind.RESTART_COROSYNC,
         ActionKind.FORGE,
         ActionKind.REPORT_AGAIN,
         ActionKind.LINUX,

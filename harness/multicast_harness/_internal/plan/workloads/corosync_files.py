@@ -108,10 +108,17 @@ def read_node_files(use: Use[CorosyncUse], hosts: tuple[str, ...]) -> dict[str, 
             _assume(use, "corosync", f'{CONFIG_FILE} of {host.owner} is only used with "tool: system"')
             continue
         found[host.name] = NodeFile(use, host)
-        for line, name in unsafe_lines(found[host.name].text)[:1]:
-            problem = f"line {line} of {CONFIG_FILE} on {host.owner} ({name}) is not allowed in a lab"
-            use.mistake("tool", f"{problem}; keep only totem, node list and quorum settings")
+        if problem := describe_unsafe_line(found[host.name].text, host.owner):
+            use.mistake("tool", problem)
     return found
+
+
+def describe_unsafe_line(text: str, node: str) -> str:
+    """Return the error for the first line of a node's file that a lab must not run, or an empty string."""
+    for line, name in unsafe_lines(text):
+        problem = f"line {line} of {CONFIG_FILE} on {node} ({name}) is not allowed in a lab"
+        return f"{problem}; keep only totem, node list and quorum settings"
+    return ""
 
 
 def shared_settings(

@@ -60,6 +60,7 @@ ACTIONS = (
     "leave",
     "restart_switch",
     "restart_node",
+    "restart_corosync",
     "forge",
     "linux",
     "shutdown",
@@ -133,6 +134,10 @@ class Step(Strict):
     restart_node: DeviceName | None = Field(
         None,
         description="Take a node's network down and bring it up again. The node then rejoins its groups.",
+    )
+    restart_corosync: DeviceName | None = Field(
+        None,
+        description="Stop a node's cluster software cleanly and start it again. Its network is not changed.",
     )
     forge: Forge | None = Field(
         None,
