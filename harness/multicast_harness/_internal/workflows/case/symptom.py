@@ -5,9 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
-from enum import StrEnum
 from itertools import combinations
-from typing import NamedTuple
 
 from multicast_harness._internal.analysis.verdicts.phrases import listed
 from multicast_harness._internal.analysis.verdicts.redundancy import DownLink, describe_down_links
@@ -16,11 +14,21 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds im
 from multicast_harness._internal.diagnostics.diagnosis.facts import ClusterLink, ClusterSeen
 from multicast_harness._internal.diagnostics.diagnosis.incidents.current_state import (
     ends_with_shutdown,
+    is_stalled_now,
     is_whole_now,
     latest_status,
+    paused_nodes,
 )
 from multicast_harness._internal.diagnostics.diagnosis.incidents.types import Timeline
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import stopped_hosts
+from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import (
+    Delivery,
+    Direction,
+    link_directions,
+)
+from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.quality_findings import damaged_frames
+
+__all__ = ["Delivery", "Direction", "Symptom", "View", "observe"]
 
 _MAX_GROUPS = 4
 _SAME_MEMBERSHIP_S = 3.0
@@ -46,22 +54,6 @@ class View:
     def is_degraded(self, size: int) -> bool:
         """Return whether quorum is lost, or the membership has fewer than ``size`` nodes."""
         return self.is_quorate is False or (self.count is not None and self.count < size)
-
-
-class Direction(NamedTuple):
-    """One direction of a corosync link between two nodes."""
-
-    link: int
-    sender: str
-    receiver: str
-
-
-class Delivery(StrEnum):
-    """How many of the packets in one direction arrive."""
-
-    ALL = "all"
-    SOME = "some"
-    NONE = "none"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -117,7 +109,29 @@ class Symptom:
         """Describe the state in one or more clauses, without a final full stop."""
         stopped = [f"corosync is not running on {listed(self.stopped)}"] if self.stopped else []
         clauses = [*self._memberships(), *stopped, *self._links(), *self._probes()]
-        return "; ".join(clauses) or ("all links are up" if self.links else "")
+        clauses = clauses or (["all links are up"] if self.links else [])
+        return "; ".join([*clauses, *self._directions(), *self._disturbances()])
+
+    def _directions(self) -> Iterator[str]:
+        """Describe the loss that the link states do not show: partial loss, and loss in one direction."""
+        receivers: dict[tuple[str, int, str], list[str]] = {}
+        for (link, sender, receiver), delivery in sorted(self.directions.items()):
+            reverse = self.directions.get(Direction(link, receiver, sender))
+            if delivery is Delivery.SOME:
+                receivers.setdefault(("loses some packets", link, sender), []).append(receiver)
+            elif delivery is Delivery.NONE and reverse is Delivery.ALL:
+                receivers.setdefault(("fails only in the direction", link, sender), []).append(receiver)
+        for (loss, link, sender), names in list(receivers.items())[:_MAX_GROUPS]:
+            yield f"link {link} {loss} from {sender} to {listed(names)}"
+
+    def _disturbances(self) -> Iterator[str]:
+        if self.is_stalled:
+            yield "the ring is stalling"
+        adapters = [f"{listed(names)} on {node}" for node, names in self.receive_errors.items()]
+        if adapters and (self.is_faulty or self.is_stalled):
+            yield f"{listed(adapters)} received damaged frames"
+        if self.paused and (self.is_faulty or self.is_stalled):
+            yield f"corosync was paused on {listed(self.paused)}"
 
     def _memberships(self) -> Iterator[str]:
         groups: dict[View, list[str]] = {}
@@ -195,11 +209,18 @@ def observe(index: FactIndex) -> Symptom:
         (*expected, *named, largest, _logged_size(timeline), _named_size(index))
     )
     symptom = Symptom(size=size, views=views, links=_links(index), stopped=stopped)
+    symptom = replace(
+        symptom,
+        healthy_now=symptom.describe() if is_whole and not symptom.has_cluster_fault else "",
+        is_stalled=is_stalled_now(timeline, index.facts),
+        directions=index.derived(link_directions),
+        receive_errors=damaged_frames(index),
+        paused=paused_nodes(timeline, index.facts, index.traffic),
+    )
     if symptom.has_cluster_fault:
         return symptom
-    symptom = replace(symptom, healthy_now=symptom.describe() if is_whole else "")
     earlier = _status_views(index, [seen for seen in index.all(ClusterSeen) if not seen.is_complete])
-    past = replace(symptom, views=_worst_views(timeline) or earlier, links={}, is_past=True)
+    past = replace(symptom, views=_worst_views(timeline) or earlier, links={}, directions={}, is_past=True)
     if past.has_cluster_fault and not stopped:
         return past
     return replace(symptom, probes=dict(_probes(index)), is_disturbed=index.has_symptoms)

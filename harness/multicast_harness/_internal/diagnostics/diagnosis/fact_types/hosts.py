@@ -90,6 +90,21 @@ class InterfaceCounters(DescribedFact):
     discards: tuple[tuple[str, int], ...] = ()
     events: tuple[tuple[str, int], ...] = field(default=(), repr=False)
 
+    @property
+    def damaged(self) -> int:
+        """The number of corrupted frames received. Totals can include overruns, which are subtracted."""
+        damaged = total = overruns = 0
+        for name, count in self.errors:
+            if any(word in name for word in ("tx", "carrier", "coll")):
+                continue
+            if any(word in name for word in ("missed", "fifo", "over_", "buffer")):
+                overruns += count
+            elif any(word in name for word in ("crc", "fcs", "align", "symbol", "frame")):
+                damaged = max(damaged, count)
+            else:
+                total = max(total, count)
+        return max(damaged, total - overruns)
+
     def describe(self) -> str:
         """List the non-zero counters."""
         counts = (*self.errors, *self.discards, *self.events)

@@ -7,6 +7,12 @@ from dataclasses import replace
 from datetime import UTC, datetime
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import CorosyncUnreachable, KnetLink
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import (
+    EventKind,
+    LogEvent,
+    NodeLog,
+    SuspendedCorosync,
+)
 from multicast_harness._internal.diagnostics.diagnosis.facts import ClusterLink, ClusterSeen, Fact
 from multicast_harness._internal.diagnostics.diagnosis.incidents.types import Incident, Timeline
 from multicast_harness._internal.diagnostics.diagnosis.traffic import Traffic
@@ -18,6 +24,16 @@ _RECOVERED_S = 600.0
 _HISTORY_S = 7 * 86400.0
 """The age from which an incident is only a note if the cluster is healthy."""
 _YEAR_S = 365.25 * 86400
+_STALL_WINDOW_S = 30.0
+"""The period before the collection in which a disturbance of the ring counts as current."""
+_MIN_RETRANSMITS = 5
+_MIN_DEPARTURES = 3
+_RING_FAILURES = frozenset(
+    {
+        *(EventKind.RECEIVE_FAILED, EventKind.TOKEN_LOST, EventKind.CONSENSUS_TIMEOUT),
+        *(EventKind.RING_REFORMED, EventKind.CANNOT_FORM),
+    }
+)
 
 
 def latest_status(facts: Sequence[Fact]) -> list[ClusterSeen]:
@@ -101,6 +117,47 @@ def without_past_incidents(timeline: Timeline, facts: Sequence[Fact], traffic: T
 
 def _has_departures(incident: Incident) -> bool:
     return any(event.left and not event.planned for event in incident.events)
+
+
+def collection_time(timeline: Timeline, facts: Sequence[Fact]) -> float | None:
+    """Return the time of the latest collection or status on the timeline's clock, or None if unknown."""
+    status_s = status_time(timeline, latest_status(facts))
+    is_collected = any(isinstance(fact, NodeLog) and fact.collected_s for fact in facts)
+    return max(status_s, timeline.end_s or 0) if status_s or is_collected else None
+
+
+def is_stalled_now(timeline: Timeline, facts: Sequence[Fact]) -> bool:
+    """Return whether a ring was retransmitting, losing its token or re-forming at the time of collection."""
+    now_s = collection_time(timeline, facts)
+    if now_s is None:
+        return False
+    recent: dict[str, list[LogEvent]] = {}
+    for event in timeline.events:
+        if now_s - (event.last_s or event.time_s or 0) <= _STALL_WINDOW_S:
+            recent.setdefault(event.where, []).append(event)
+    faults = set(timeline.faults)
+    return any(_is_disturbed(events, faults) for events in recent.values())
+
+
+def _is_disturbed(events: Sequence[LogEvent], faults: set[LogEvent]) -> bool:
+    """Return whether a node's recent events show a disturbance that no change of membership has ended."""
+    settled_s = max((event.time_s or 0 for event in events if event.left != event.joined), default=0)
+    retransmits = departures = 0
+    for event in faults.intersection(events):
+        departures += event.kind is EventKind.MEMBERSHIP and bool(event.left)
+        if (event.last_s or event.time_s or 0) > settled_s:
+            if event.kind in _RING_FAILURES or (event.kind is EventKind.TOKEN_DELAYED and event.count > 1):
+                return True
+            retransmits += event.count if event.kind is EventKind.RETRANSMIT else 0
+    return retransmits >= _MIN_RETRANSMITS or departures >= _MIN_DEPARTURES
+
+
+def paused_nodes(timeline: Timeline, facts: Sequence[Fact], traffic: Traffic) -> tuple[str, ...]:
+    """Return the nodes whose corosync is suspended, or was paused in an ongoing or the last incident."""
+    nodes = {fact.where for fact in facts if isinstance(fact, SuspendedCorosync)}
+    for incident in [found for found in timeline.current if found.ongoing] or timeline.current[-1:]:
+        nodes.update(e.where for e in incident.events if e.kind is EventKind.PAUSE and not e.planned)
+    return tuple(sorted({traffic.name_of(node) for node in nodes if node}))
 
 
 def status_time(timeline: Timeline, views: Sequence[ClusterSeen]) -> float:

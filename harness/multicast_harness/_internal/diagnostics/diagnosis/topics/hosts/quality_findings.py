@@ -171,13 +171,13 @@ def _path_mtu_weight(
     peer = next((peer for peer in path.peers if peer.name == name), None)
     far = paths.get((name, path.link))
     mtu = min(filter(None, (layer.mtu for layer in (*path.stack, *(far.stack if far else ())))), default=0)
-    is_fixed = _setting(path.host, "totem.knet_mtu") not in {None, 0}
+    is_fixed = numeric_setting(path.host, "totem.knet_mtu") not in {None, 0}
     if path.prefix is None or peer is None or peer.address is None or peer.address not in path.prefix.network:
         return None  # A routed path may have a smaller MTU by design.
     if is_fixed or not status.mtu or status.mtu + MAX_KNET_OVERHEAD >= mtu:
         return None
     if status.mtu > _INITIAL_KNET_MTU[path.prefix.version]:
-        if _lost_pongs(status) or (status.times_up or 0) > _AFTER_ONE_OUTAGE:
+        if lost_pongs(status) or (status.times_up or 0) > _AFTER_ONE_OUTAGE:
             return Weight.SUGGESTS  # Discovery also settles on a smaller size if its probes are lost.
         return Weight.POINTS
     # Discovery needs a single probe if the path carries the interface MTU.
@@ -196,7 +196,8 @@ def _common_ends(case: FactIndex, links: Sequence[KnetLink]) -> list[FaultSite]:
     ]
 
 
-def _setting(host: HostState, key: str) -> int | None:
+def numeric_setting(host: HostState, key: str) -> int | None:
+    """Return the value of a numeric corosync setting on a host, or None if the setting is absent."""
     values = (dict(config.settings).get(key, "") for config in host.all(CorosyncSettings))
     return next((int(value) for value in values if value.isdecimal()), None)
 
@@ -244,6 +245,18 @@ def find_interface_errors(case: FactIndex) -> Iterator[Graded]:
                         remedy=_error_remedy(fact.interface, problem),
                     ),
                 )
+
+
+def damaged_frames(case: FactIndex) -> dict[str, tuple[str, ...]]:
+    """Return the cluster interfaces of each node that received a significant number of damaged frames."""
+    found: dict[str, set[str]] = {}
+    for host, sites in _used_interfaces(case):
+        used = [counters for counters in host.all(InterfaceCounters) if counters.interface in (sites or ())]
+        totals = {counters.interface: counters.received for counters in used if counters.received is not None}
+        for counters in used:
+            if _counter_weight(case, counters.damaged, totals.get(counters.interface)):
+                found.setdefault(case.traffic.name_of(host.name), set()).add(counters.interface)
+    return {node: tuple(sorted(names)) for node, names in found.items()}
 
 
 def _error_remedy(name: str, problem: str) -> str:
@@ -301,13 +314,13 @@ def find_queue_drops(case: FactIndex) -> Iterator[Graded]:
         yield weight if is_used else weight and Weight.SUGGESTS, _queue_finding(host, queue, site, problem)
 
 
-def _token_s(case: FactIndex, host: HostState) -> float:
+def token_timeout_s(case: FactIndex, host: HostState) -> float:
     """Return the effective token timeout; see token_coefficient in corosync.conf(5)."""
-    coefficient = _setting(host, "totem.token_coefficient")
+    coefficient = numeric_setting(host, "totem.token_coefficient")
     extra_ms = max(0, len(case.traffic.nodes) - 2) * (
         _TOKEN_COEFFICIENT_MS if coefficient is None else coefficient
     )
-    return ((_setting(host, "totem.token") or _DEFAULT_TOKEN_MS) + extra_ms) / 1000
+    return ((numeric_setting(host, "totem.token") or _DEFAULT_TOKEN_MS) + extra_ms) / 1000
 
 
 def latency_weight(case: FactIndex, host: HostState, round_trip_s: float) -> Weight | None:
@@ -315,7 +328,7 @@ def latency_weight(case: FactIndex, host: HostState, round_trip_s: float) -> Wei
 
     Corosync retransmits the token after a quarter of the timeout.
     """
-    token_s = _token_s(case, host)
+    token_s = token_timeout_s(case, host)
     if round_trip_s >= token_s / 4:
         return Weight.PROVES
     if round_trip_s >= token_s / 20:
@@ -340,7 +353,7 @@ def find_high_latency(case: FactIndex) -> Iterator[Graded]:
         if (
             weight is None
             and case.has_symptoms
-            and (link.max_latency_s or 0) >= _token_s(case, hosts[link.where]) / 4
+            and (link.max_latency_s or 0) >= token_timeout_s(case, hosts[link.where]) / 4
         ):
             weight = Weight.FITS
         if weight is not None and _is_skewed(link):
@@ -360,7 +373,7 @@ def find_high_latency(case: FactIndex) -> Iterator[Graded]:
             RuleFinding(
                 text=(
                     f"the round-trip time {ends} on link {link.link} is {mean} on average and {peak} at "
-                    f"most, and the token timeout is {_token_s(case, host):g} s"
+                    f"most, and the token timeout is {token_timeout_s(case, host):g} s"
                 ),
                 facts=(link,),
                 site=site,
@@ -389,7 +402,7 @@ def find_lost_heartbeats(case: FactIndex) -> Iterator[Graded]:
     lossy = _lossy_links(case)
     for link, site in zip(lossy, _common_ends(case, lossy), strict=True):
         ends = f"from {link.where or 'the host'} to {case.traffic.name_of(link.peer)}"
-        text = f"about {_lost_pongs(link):.0%} of the kronosnet pings {ends} on link {link.link} were lost"
+        text = f"about {lost_pongs(link):.0%} of the kronosnet pings {ends} on link {link.link} were lost"
         yield (
             Weight.PROVES if case.has_symptoms else Weight.SUGGESTS,
             RuleFinding(text=text, facts=(link,), site=site),
@@ -459,12 +472,12 @@ def _lossy_links(case: FactIndex) -> list[KnetLink]:
         link
         for link in case.all(KnetLink)
         if link.connected
-        and _lost_pongs(link)
+        and lost_pongs(link)
         and flapping.isdisjoint((end, link.link) for end in (link.where, case.traffic.name_of(link.peer)))
     ]
 
 
-def _lost_pongs(link: KnetLink) -> float:
+def lost_pongs(link: KnetLink) -> float:
     """Return the fraction of unanswered pings, or 0 if it is insignificant.
 
     A single outage in one direction leaves the same counts as steady loss, so such a link is ignored.
