@@ -126,6 +126,12 @@ class _Client:
         self._callbacks = callbacks
         self._handle = c_uint64()
         self._descriptor: int | None = None
+        self._is_closed = False
+
+    @property
+    def has_connected(self) -> bool:
+        """Whether corosync has accepted the connection, even if it has closed it since."""
+        return self._descriptor is not None
 
     def connect(self) -> bool:
         """Connect unless already connected. Return whether the connection exists."""
@@ -134,15 +140,16 @@ class _Client:
             found = ctypes.c_int()
             self._call("fd_get", byref(found))
             self._descriptor = found.value
-        return self._descriptor is not None
+        return self.has_connected
 
     def descriptor(self) -> int | None:
         """Return a file descriptor that is readable while callbacks are pending, or None if not connected."""
-        return self._descriptor
+        return None if self._is_closed else self._descriptor
 
     def dispatch(self) -> None:
         """Run all pending callbacks."""
-        self._call("dispatch", _DISPATCH_ALL)
+        # A corosync that is exiting closes the connection early, and the descriptor then stays readable.
+        self._is_closed = not self._call("dispatch", _DISPATCH_ALL)
 
     def _call(self, function: str, *arguments: object) -> bool:
         """Call a function of the library, and return whether it succeeded."""
@@ -336,7 +343,7 @@ class _Node:
         application, monitor = Application(settings), _QuorumMonitor(settings)
         while not self._is_interrupted and corosync.returncode is None:
             wait_s = application.work()
-            if application.descriptor() is not None:  # until then, corosync rejects all connections
+            if application.has_connected:  # until then, corosync rejects all connections
                 wait_s = min(wait_s, monitor.work())
                 if fencing is not None:
                     wait_s = min(
@@ -354,7 +361,7 @@ class _Node:
                 else:
                     clients[descriptor].dispatch()
         status = 0 if self._is_interrupted else corosync.returncode or 1
-        if status > 0 and settings.may_fail and application.descriptor() is None:
+        if status > 0 and settings.may_fail and not application.has_connected:
             print_line("corosync: failed to start")
         application.report()
         if fencing is not None:
