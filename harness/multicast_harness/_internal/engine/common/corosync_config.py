@@ -55,7 +55,8 @@ def node_files(plan: Plan, tool: PlanCorosync, host: str, at_s: float = 0.0) -> 
         )
         server = address_of(plan.host(tool.qnetd_host), tool) if tool.qnetd_host else None
         config = configuration(own, *links, server=server, has_key_file=True)
-    nodes = "".join(f"{address_of(node, tool)} {node.owner}\n" for node in map(plan.host, tool.hosts))
+    known = map(plan.host, (*tool.hosts, *tool.helpers))
+    nodes = "".join(f"{address_of(node, tool)} {node.owner}\n" for node in known)
     return {
         CONFIG_FILE: config,
         _KEY_FILE: given.get(_KEY_FILE, _key(own)),

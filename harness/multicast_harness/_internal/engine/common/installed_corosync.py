@@ -37,6 +37,7 @@ from multicast_harness._internal.plan.types.fencing import DEVICE_FEED_S, PROXMO
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.plan.workloads.corosync_fields import CONFIG_FILE, host_name
+from multicast_harness._internal.scenario.cluster_config.corosync_safety import has_quorum_device
 from multicast_harness._internal.site.cluster import Transport
 
 _SCRIPT = (
@@ -78,8 +79,10 @@ def _arguments(plan: Plan, tool: PlanCorosync, hosted: ScheduledProgram) -> tupl
         is_duplicate = ids[peer] in (*peers, ids[hosted.host])  # no message is attributed to such a peer
         peers[peer if is_duplicate else ids[peer]] = str(address_of(plan.host(peer), tool))
     quorums = [tool.on(name).quorum for name in tool.hosts]
+    files = node_files(plan, tool, hosted.host, hosted.start_s)
+    has_new_files = any(action.files for action in plan.actions)
     settings = {
-        "files": node_files(plan, tool, hosted.host, hosted.start_s),
+        "files": files,
         "host": hosted.host,
         "name": _name_in_node_list(plan, tool, hosted.host, hosted.start_s),
         "node_id": ids[hosted.host],
@@ -88,8 +91,9 @@ def _arguments(plan: Plan, tool: PlanCorosync, hosted: ScheduledProgram) -> tupl
         "period_s": tool.message_s,
         "size": tool.size,
         "ring_number": round(hosted.start_s) * _RING_NUMBERS_PER_S if has_rebooted else 0,
-        "has_device": own.quorum.device is not None,
-        "polls_votes": any(quorum.device is not None or quorum.last_man_standing for quorum in quorums),
+        "has_device": has_quorum_device(files[CONFIG_FILE]),
+        "polls_votes": has_new_files
+        or any(quorum.device is not None or quorum.last_man_standing for quorum in quorums),
         "may_fail": host.owner in plan.linux_hosts,
         **_fencing_settings(plan, tool, hosted.host, hosted.start_s),
     }

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
 from multicast_harness._internal.plan.steps.changes import Change
 from multicast_harness._internal.plan.steps.power_steps import PowerSteps
@@ -50,15 +51,21 @@ class ClusterSteps:
     def check_files(self, node: str, files: HostFiles, loc: Loc) -> None:
         """Report the files of a ``linux`` step that are unsafe, or that a node's tools would not read."""
         tools = [tool for tool, _ in self._tools_on(node)]
-        if not any(isinstance(tool, PlanCorosync) and tool.made is Made.SYSTEM for tool in tools):
+        clusters = [tool for tool in tools if isinstance(tool, PlanCorosync) and tool.made is Made.SYSTEM]
+        if not clusters:
             for tool in tools:
                 message = f"{tool.name} reads the files of {node} only once; set them on the node instead"
                 self._mistakes.add(loc, message, key=True)
             return
         from multicast_harness._internal.plan.workloads import corosync_files  # noqa: PLC0415  labs do not need the config parsers
 
-        if problem := corosync_files.describe_unsafe_line(dict(files).get(CONFIG_FILE, ""), node):
-            self._mistakes.add((*loc, CONFIG_FILE), problem, key=True, certain=True)
+        if (text := dict(files).get(CONFIG_FILE)) is None:
+            return
+        for cluster in clusters:
+            if problem := corosync_files.describe_file_error(text, node, cluster):
+                self._mistakes.add((*loc, CONFIG_FILE), problem, key=True)
+            if reason := corosync_files.describe_unchecked_links(text, node, cluster):
+                self._mistakes.assume((*loc, CONFIG_FILE), AssumptionCode.CLUSTER_SETTING, reason)
 
     def _tools_on(self, node: str) -> list[tuple[PlanTool, str]]:
         """Return each tool that runs on a node, with the interface that it uses."""

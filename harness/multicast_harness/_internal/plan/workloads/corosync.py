@@ -81,7 +81,7 @@ class PlanCorosync(CorosyncFields):
         differing = {
             name: replace(common, **own) for name, own in corosync_settings.node_settings(use, common)
         }
-        files = corosync_files.read_node_files(use, common.hosts)
+        files = corosync_files.read_node_files(use, common)
         common = replace(common, file_ids=tuple((name, file.node_id) for name, file in files.items()))
         if files and len(files) == len(common.hosts):
             common = replace(common, **corosync_files.shared_settings(use, common, files))

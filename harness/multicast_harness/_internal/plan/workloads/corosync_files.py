@@ -22,11 +22,14 @@ from multicast_harness._internal.plan.workloads.corosync_fields import CONFIG_FI
 from multicast_harness._internal.plan.workloads.corosync_settings import ring_settings
 from multicast_harness._internal.scenario.cluster_config.cmap import effective_node_id
 from multicast_harness._internal.scenario.cluster_config.corosync_conf import examine
-from multicast_harness._internal.scenario.cluster_config.corosync_safety import unsafe_lines
+from multicast_harness._internal.scenario.cluster_config.corosync_safety import (
+    has_quorum_device,
+    unsafe_lines,
+)
 from multicast_harness._internal.scenario.cluster_config.sections import parse
 from multicast_harness._internal.scenario.sections.cluster_options import QuorumKeys
 from multicast_harness._internal.scenario.sections.tools import CorosyncSettings, CorosyncUse
-from multicast_harness._internal.site.cluster import ClusterNode, Transport
+from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Transport
 
 _ADDED_ADDRESS = re.compile(r"\ba\w* (?:add|replace) (?:local )?([0-9a-f.:]+)")
 """An address that a node's ``ip address`` command adds."""
@@ -58,11 +61,9 @@ class NodeFile:
             for name in words[1:]:
                 self._addresses.setdefault(name, []).append(words[0])
         self.text = files[CONFIG_FILE]
-        config = examine(parse(self.text, Path(CONFIG_FILE), []), Path(CONFIG_FILE), [])
-        # The parser guesses udp for a file in the style of corosync 2, but corosync 3 defaults to knet.
-        self.config = config if config.is_transport_set else replace(config, transport=Transport.KNET)
+        self.config = _parse(self.text)
         self.entry = self._find_entry(host)
-        self.node_id = effective_node_id(config, self.entry) or 0
+        self.node_id = effective_node_id(self.config, self.entry) or 0
 
     def _find_entry(self, host: PlanHost) -> ClusterNode:
         """Find the node by its host name and then by its addresses, as corosync's find_local_node does."""
@@ -98,27 +99,51 @@ class NodeFile:
         }
 
 
-def read_node_files(use: Use[CorosyncUse], hosts: tuple[str, ...]) -> dict[str, NodeFile]:
-    """Return the files that the installed corosync uses, by host. Report unsafe settings as errors."""
+def read_node_files(use: Use[CorosyncUse], cluster: CorosyncFields) -> dict[str, NodeFile]:
+    """Return the files that the installed corosync uses, by host. Report the files that a lab cannot run."""
     found = {}
     for host in use.devices:
-        if host.name not in hosts or CONFIG_FILE not in dict(host.files):
+        if host.name not in cluster.hosts or CONFIG_FILE not in dict(host.files):
             continue
         if use.common["made"] is not Made.SYSTEM:
             _assume(use, "corosync", f'{CONFIG_FILE} of {host.owner} is only used with "tool: system"')
             continue
         found[host.name] = NodeFile(use, host)
-        if problem := describe_unsafe_line(found[host.name].text, host.owner):
+        if problem := describe_file_error(found[host.name].text, host.owner, cluster):
             use.mistake("tool", problem)
     return found
 
 
-def describe_unsafe_line(text: str, node: str) -> str:
-    """Return the error for the first line of a node's file that a lab must not run, or an empty string."""
+def describe_file_error(text: str, node: str, cluster: CorosyncFields) -> str:
+    """State why a lab cannot run a node's corosync.conf. Return an empty string if it can."""
     for line, name in unsafe_lines(text):
         problem = f"line {line} of {CONFIG_FILE} on {node} ({name}) is not allowed in a lab"
         return f"{problem}; keep only totem, node list and quorum settings"
+    if not has_quorum_device(text):
+        return ""
+    device = f"the quorum device in {CONFIG_FILE} on {node}"
+    if not cluster.qnetd_host:
+        return f'no node runs qnetd for {device}; name one with "quorum_device: NODE"'
+    if dict(_parse(text).settings).get("quorum.device.net.tls") != "off":
+        return f'{device} uses TLS, but a lab has no certificates; set "tls: off"'
     return ""
+
+
+def describe_unchecked_links(text: str, node: str, cluster: CorosyncFields) -> str:
+    """State that a later file changes the links that a run is evaluated for, or return an empty string."""
+    config, planned = _parse(text), {link.number for link in cluster.knet.links}
+    if config.transport is cluster.transport and {link.number for link in config.knet.links} <= planned:
+        return ""
+    return (
+        f"this file changes the transport or adds a link on {node}, but link expectations and explanations "
+        "cover only the links of the initial configuration"
+    )
+
+
+def _parse(text: str) -> ClusterConfig:
+    config = examine(parse(text, Path(CONFIG_FILE), []), Path(CONFIG_FILE), [])
+    # The parser guesses udp for a file in the style of corosync 2, but corosync 3 defaults to knet.
+    return config if config.is_transport_set else replace(config, transport=Transport.KNET)
 
 
 def shared_settings(
@@ -138,8 +163,17 @@ def shared_settings(
         link_hosts.append(tuple(own[host] or default for host, default in defaults))
     knet = replace(cluster.knet, links=tuple(links[number] for number in numbers))
     settings = usual.settings(replace(cluster, knet=knet))
-    settings |= {"votes": tuple(files[host].entry.votes for host in cluster.hosts), "qnetd_host": ""}
-    for key in sorted(use.written.model_fields_set & _REPLACED_KEYS):
+    settings["votes"] = tuple(files[host].entry.votes for host in cluster.hosts)
+    replaced = use.written.model_fields_set & _REPLACED_KEYS
+    # The server runs if any node has a device, and listens on the port of that node's file.
+    devices = (file.config.quorum.device for file in (usual, *files.values()))
+    if device := next(filter(None, devices), None):
+        settings["quorum"] = replace(usual.config.quorum, device=device)
+        if use.written.quorum_device and use.written.quorum_device.model_fields_set <= {"on"}:
+            replaced -= {"quorum_device"}
+    else:
+        settings["qnetd_host"] = ""
+    for key in sorted(replaced):
         if key not in settings or settings[key] != getattr(cluster, key):
             _assume(
                 use, key.rstrip("_"), f"this key is ignored, because every node has its own {CONFIG_FILE}"

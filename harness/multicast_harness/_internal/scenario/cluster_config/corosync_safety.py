@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from multicast_harness._internal.site.corosync_keys import HEADER, Trait, has_trait
+from multicast_harness._internal.site.corosync_keys import HEADER, Trait, has_trait, key_names
 
 LAB_SETTINGS = {
     "logging": {"to_stderr": "yes", "to_syslog": "no", "to_logfile": "no", "blackbox": "off"},
@@ -16,6 +16,8 @@ LAB_SETTINGS = {
 }
 """The settings that keep corosync from affecting the host. These keys must not have other values."""
 
+_DEVICE_SECTIONS = ("quorum.device", "quorum.device.net")
+"""The sections of a quorum device whose keys are safe. The heuristics, which run commands, are not listed."""
 _PRINTABLE = re.compile(r"[\t -~]*")
 
 
@@ -36,15 +38,26 @@ def classify_lines(text: str) -> Iterator[tuple[int, str, bool]]:
         name = f"{section}.{key}" if section else key
         is_plain = in_allowed and "." not in key and _PRINTABLE.fullmatch(content) is not None
         if separator == "{":
-            opened.append((name[:255], is_plain and has_trait(name, HEADER, Trait.SAFE) and not value))
+            is_safe = name in _DEVICE_SECTIONS or has_trait(name, HEADER, Trait.SAFE)
+            opened.append((name[:255], is_plain and is_safe and not value))
             yield number, *opened[-1]
         elif separator:
-            is_lab_setting = LAB_SETTINGS.get(section, {}).get(key) == value.strip()
-            yield number, name, is_plain and (is_lab_setting or has_trait(section, key, Trait.SAFE))
+            yield number, name, is_plain and _is_safe_setting(section, key, value.strip())
         elif content == "}" and opened:
             yield number, *opened.pop()
         else:
             yield number, name, False
+
+
+def _is_safe_setting(section: str, key: str, value: str) -> bool:
+    if section in _DEVICE_SECTIONS:
+        return key in key_names(section)
+    return LAB_SETTINGS.get(section, {}).get(key) == value or has_trait(section, key, Trait.SAFE)
+
+
+def has_quorum_device(text: str) -> bool:
+    """Return whether a corosync.conf selects a model for a quorum device."""
+    return any(name == "quorum.device.model" for _, name, _ in classify_lines(text))
 
 
 def unsafe_lines(text: str) -> tuple[tuple[int, str], ...]:
