@@ -14,6 +14,7 @@ from multicast_harness._internal.site.flows import parse_flow
 from multicast_harness._internal.workflows.case.run import Case, diagnose_site
 
 DEFAULT_WITHIN_S = 5.0
+DEFAULT_LAB_WITHIN_S = 300.0
 
 
 def diagnose_case(
@@ -22,6 +23,7 @@ def diagnose_case(
     flows: Iterable[str] | str = (),
     within_s: float = DEFAULT_WITHIN_S,
     lab: bool = True,
+    lab_within_s: float = DEFAULT_LAB_WITHIN_S,
     profile: Iterable[FilePath] | FilePath = (),
     on_progress: Callable[[str], None] = lambda _: None,
 ) -> Case:
@@ -29,16 +31,21 @@ def diagnose_case(
 
     ``files`` names archives, folders and files. ``flows`` specifies the multicast of an application in the
     syntax of ``--flow``. ``within_s`` limits the processor time for the predictions, and 0 skips the model.
-    If ``lab`` is true and the model verifies no fix, the collected hosts are restored in a replica.
+    If ``lab`` is true and the model verifies no fix, the site is restored in a replica. No
+    experiment on it starts later than ``lab_within_s`` after the first.
     ``profile`` lists measured profiles for the model as ``[SWITCH=]FILE``. ``on_progress`` receives a
     description of the current activity. Raises HarnessError if a flow or a profile is invalid, or a file
     cannot be read. A damaged archive is skipped if another file is readable.
     """
-    if not within_s >= 0:
-        raise ArgumentError("within_s", "the time limit must be a number of seconds, zero or greater")
+    for name, limit_s in (("within_s", within_s), ("lab_within_s", lab_within_s)):
+        if not limit_s >= 0:
+            raise ArgumentError(name, "the time limit must be a number of seconds, zero or greater")
     specified = tuple(map(parse_flow, [flows] if isinstance(flows, str) else flows))
     site = load_site([files] if isinstance(files, str | os.PathLike) else files, skip_damaged=True)
     listed = [profile] if isinstance(profile, str | os.PathLike) else profile
     if options := [os.fspath(option) for option in listed]:
         site.measured = assign_profiles(options, site.switches)
-    return diagnose_site(replace(site, flows=specified), within_s=within_s, on_progress=on_progress, lab=lab)
+    site = replace(site, flows=specified)
+    return diagnose_site(
+        site, within_s=within_s, on_progress=on_progress, lab_within_s=lab_within_s if lab else 0
+    )

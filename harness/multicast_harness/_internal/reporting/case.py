@@ -115,10 +115,13 @@ class ReplicaStatus(StrEnum):
     """The result of comparing a replica of the hosts with the observed symptom."""
 
     REPRODUCED = "reproduced"
+    PARTLY_REPRODUCED = "partly-reproduced"
+    INJECTED = "injected"
     DIFFERENT = "different"
     HEALTHY = "healthy"
     FAILED = "failed"
     INTERRUPTED = "interrupted"
+    OUT_OF_TIME = "out-of-time"
     NOT_ATTEMPTED = "not-attempted"
 
 
@@ -135,6 +138,18 @@ class ReplicaCause:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class ReplicaHypothesis:
+    """An injected fault that matches the evidence, and the command to run on the first of its devices."""
+
+    kind: str
+    devices: tuple[str, ...]
+    link: int
+    text: str
+    command: str
+    confirmed_if: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class ReplicaReport:
     """The result of the experiments on a replica. ``state`` describes the replica before any change."""
 
@@ -143,6 +158,7 @@ class ReplicaReport:
     state: str = ""
     backend: str = ""
     causes: tuple[ReplicaCause, ...] = ()
+    hypotheses: tuple[ReplicaHypothesis, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

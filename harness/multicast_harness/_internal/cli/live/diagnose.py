@@ -9,7 +9,7 @@ from pathlib import Path
 
 import click
 
-from multicast_harness._internal.api.diagnosing import DEFAULT_WITHIN_S, diagnose_case
+from multicast_harness._internal.api.diagnosing import DEFAULT_LAB_WITHIN_S, DEFAULT_WITHIN_S, diagnose_case
 from multicast_harness._internal.cli.live.read import file_lines, painter, report_unrecognised
 from multicast_harness._internal.cli.shared.assumption_options import profile_option
 from multicast_harness._internal.cli.shared.flow_option import flow_option
@@ -28,8 +28,8 @@ The answer starts with the impact, the cause and the action. It then gives the e
 incident, whether the model reproduces the symptom, the fix with its commands and their undo commands, and the
 remaining assumptions.
 
-If the model verifies no fix, the collected hosts are restored in a lab, and the cause is found by experiment.
-This can take a minute. Ctrl-C prints the findings so far.
+If the model verifies no fix, the hosts and switches are restored in a lab, and the cause is found by
+experiment. This can take a minute. Ctrl-C prints the findings so far.
 
 A BUNDLE is an archive of mcast collect, a sosreport, a pvereport, a folder, a tar or zip archive, a packet
 capture, or any file that mcast read accepts. Use "-" to read standard input.
@@ -68,7 +68,16 @@ _FILE = click.Path(path_type=Path)
     metavar="SECONDS",
     help="Processor time for the predictions and the search for a fix. 0 skips the model.",
 )
-@click.option("--no-lab", is_flag=True, help="Do not restore the hosts in a replica.")
+@click.option(
+    "--lab-within",
+    "lab_within_s",
+    type=click.FloatRange(min=0),
+    default=DEFAULT_LAB_WITHIN_S,
+    show_default=True,
+    metavar="SECONDS",
+    help="Time for the experiments on a replica. The report then contains the findings so far.",
+)
+@click.option("--no-lab", is_flag=True, help="Do not restore the site in a replica.")
 @click.option("--json", "wants_json", is_flag=True, help="Print the result as JSON.")
 @click.option("--all", "wants_all", is_flag=True, help="List all causes, events, assumptions and facts.")
 def command(  # noqa: PLR0913  one parameter per option
@@ -81,6 +90,7 @@ def command(  # noqa: PLR0913  one parameter per option
     wants_all: bool,
     flows: tuple[str, ...] = (),
     no_lab: bool = False,
+    lab_within_s: float = DEFAULT_LAB_WITHIN_S,
     profile: tuple[str, ...] = (),
 ) -> ExitCode:
     """Diagnose the inputs, print the diagnosis, and write the requested files."""
@@ -94,6 +104,7 @@ def command(  # noqa: PLR0913  one parameter per option
             flows=flows,
             within_s=within_s,
             lab=not no_lab,
+            lab_within_s=lab_within_s,
             profile=profile,
             on_progress=progress.set_activity,
         )
@@ -136,8 +147,6 @@ def _check_outputs(page: Path | None, scenario: Path | None, inputs: list[Path])
 
 def _write_scenario(case: Case, path: Path, inputs: list[Path]) -> bool:
     """Write the regression scenario. Return False, after printing the reason, if the case has none."""
-    if case.report.fix is not None and case.report.fix.tested_in == "replica" and case.report.fix.is_verified:
-        click.echo("running the scenario in a lab before writing it", err=True)
     try:
         text = case.as_scenario()
     except NoScenarioError as error:

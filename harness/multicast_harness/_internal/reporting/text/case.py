@@ -144,6 +144,10 @@ def _replica(report: CaseReport, _wants_all: bool) -> Iterator[str]:
         yield f"Replica: {replica.status.value.replace('-', ' ')}"
         yield from wrap("  ", replica.text)
         yield from wrap("  result:     ", replica.state)
+        for number, hypothesis in enumerate(replica.hypotheses):
+            yield from wrap("  or:         " if number else "  injected:   ", hypothesis.text)
+            yield f"                on {hypothesis.devices[0]}: {hypothesis.command}"
+            yield from wrap("                ", f"confirmed if {hypothesis.confirmed_if}")
 
 
 def _fix(report: CaseReport, wants_all: bool) -> Iterator[str]:

@@ -80,7 +80,8 @@ class Case:
         scenario of a replica is run in a lab before it is returned.
         """
         fix, replication = self.report.fix, self.replication
-        if fix is not None and fix.tested_in == "replica" and replication and replication.investigation:
+        is_of_replica = fix is not None and fix.tested_in == "replica"
+        if replication and replication.investigation and (is_of_replica or replication.report.hypotheses):
             from multicast_harness._internal.workflows.case.replica.scenario import replica_scenario_text  # noqa: PLC0415  loads the lab code
 
             return replica_scenario_text(replication.investigation, self.report)
@@ -95,10 +96,10 @@ class CaseInterrupt(KeyboardInterrupt):
         self.case = case
 
 
-def diagnose_site(site: Site, *, within_s: float, on_progress: OnProgress, lab: bool = True) -> Case:
+def diagnose_site(site: Site, *, within_s: float, on_progress: OnProgress, lab_within_s: float) -> Case:
     """Diagnose a site, spending at most ``within_s`` seconds on predictions.
 
-    If ``lab`` is true, a replica of the hosts finds the faults and evaluates the rules that the model cannot.
+    Within ``lab_within_s``, a replica finds the faults and evaluates the rules that the model cannot.
     Raises HarnessError, and CaseInterrupt after Ctrl-C.
     """
     material = site.outputs(on_progress)
@@ -108,7 +109,8 @@ def diagnose_site(site: Site, *, within_s: float, on_progress: OnProgress, lab: 
     observed = observe(index)
     on_progress("importing the network")
     # The material omits the files of a corosync that is installed but not in use.
-    simulation = _simulate(reading, observed, replace(site, inputs=material.inputs), within_s, on_progress)
+    site = replace(site, inputs=material.inputs)
+    simulation = _simulate(reading, observed, site, within_s, on_progress)
     if simulation.findings or simulation.doubts:
         reading = apply_rules(material, predicted=simulation.findings, doubts=simulation.doubts)
     reading = require_health(reading)
@@ -117,14 +119,14 @@ def diagnose_site(site: Site, *, within_s: float, on_progress: OnProgress, lab: 
     if material.inputs.snapshots and (fix is None or not fix.is_verified or fix.remaining):
         from multicast_harness._internal.workflows.case.replica.replication import replicate  # noqa: PLC0415  loads the lab code
 
-        replication = replicate(reading, observed, on_progress, lab=lab)
+        replication = replicate(site, reading, observed, on_progress, within_s=lab_within_s)
     if replication is not None:
         reading = replication.with_causes(reading)
         fix = replication.fix(reading) or fix
-    elif lab and material.inputs.snapshots and reading.exit_code is ExitCode.UNVERIFIED:
+    elif lab_within_s and material.inputs.snapshots and reading.exit_code is ExitCode.UNVERIFIED:
         from multicast_harness._internal.workflows.case.replica.clearance import evaluate_rules  # noqa: PLC0415  loads the lab code
 
-        reading, replication = evaluate_rules(reading, on_progress)
+        reading, replication = evaluate_rules(site, reading, on_progress)
     report = build_report(reading, index.timeline, observed, simulation.reproduction, fix)
     # The diagnosis summarises these lines in one assumption.
     harmless = {(at.source, at.line) for at in index.derived(harmless_rate_limits)}
@@ -217,7 +219,8 @@ def _replica_data(replica: ReplicaReport | None) -> dict[str, Any]:
         {"class" if key == "state_class" else key: value for key, value in asdict(cause).items()}
         for cause in replica.causes
     ]
-    return asdict(replica) | {"status": replica.status.value, "causes": causes}
+    hypotheses = [_plain(asdict(hypothesis)) for hypothesis in replica.hypotheses]
+    return asdict(replica) | {"status": replica.status.value, "causes": causes, "hypotheses": hypotheses}
 
 
 def _plain(data: dict[str, Any]) -> dict[str, Any]:

@@ -81,6 +81,8 @@ class Symptom:
     """The current delivery of small unicast packets, in the directions for which it is known."""
     receive_errors: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     """The adapters of each node that count a significant number of damaged frames."""
+    lacks_device: bool = False
+    """Whether all nodes are members, but none of them has the vote of the quorum device."""
     paused: tuple[str, ...] = ()
     """The nodes on which corosync was not scheduled during the current incident."""
 

@@ -10,17 +10,18 @@ from dataclasses import dataclass, field, replace
 from ipaddress import ip_address
 from itertools import product
 from pathlib import Path as FilePath
+from socket import IPPROTO_TCP
 
-from multicast_harness._internal.engine.netns.replica.daemon_logs import CorosyncCheck, DaemonCheck
 from multicast_harness._internal.engine.netns.replica.paths import Path
+from multicast_harness._internal.engine.netns.replica.vrrp_states import KeepalivedCheck
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.net.protocols.totem.group import group_of
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.scenario.cluster_config.read import read
 from multicast_harness._internal.scenario.fields import NAME
 from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Transport
+from multicast_harness._internal.workflows.replica.interface_stacks import owners_of, stack_of
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostState
-from multicast_harness._internal.workflows.replica.wiring import owners_of, stack_of
 
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
 _MARGIN_S = 1.0
@@ -36,9 +37,22 @@ _MAX_DAEMONS = 6
 """Each corosync process needs about 80 MB, and a kernel for virtual time has 1 GB."""
 
 
+QUORUM_DEVICE_LINK = -1
+"""The link number of the paths to the quorum server."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class QuorumServer:
+    """The host that runs qnetd. It is a stand-in if no archive has its address."""
+
+    name: str
+    address: Address
+    is_stand_in: bool
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Application:
-    """The paths that an application needs, and the check for its daemon, if a replica can run one.
+    """The paths that an application needs, and the settings of its daemon, if a replica can run one.
 
     ``addresses`` holds the address that each host must have on each link. ``daemon_hosts`` names the hosts
     that run the daemon. ``stand_ins`` maps each node without a snapshot to the name of its stand-in, and
@@ -48,11 +62,25 @@ class Application:
     name: str
     addresses: Mapping[str, Mapping[int, Address]]
     paths: tuple[Path, ...]
-    daemon: DaemonCheck | None = None
+    keepalived: KeepalivedCheck | None = None
     daemon_hosts: tuple[str, ...] = ()
     cluster: ClusterConfig | None = field(default=None, repr=False)
     stand_ins: Mapping[str, str] = field(default_factory=dict)
     model: str = ""
+    aliases: Mapping[str, str] = field(default_factory=dict)
+    """The host of each node, by the node's name in the cluster configuration."""
+    quorum_server: QuorumServer | None = None
+
+    @property
+    def stable_s(self) -> float:
+        """The time within which a ring that cannot pass the token or agree on its members changes again."""
+        assert self.cluster is not None
+        return self.cluster.token_s + max(self.cluster.consensus_s, _NEIGHBOUR_CHECK_S) + _MARGIN_S
+
+    def without_quorum_server(self) -> Application:
+        """Return the application without the server and the paths to it."""
+        paths = tuple(path for path in self.paths if path.link != QUORUM_DEVICE_LINK)
+        return replace(self, paths=paths, quorum_server=None)
 
 
 def corosync_application(hosts: Sequence[HostState], affected: Sequence[str] = ()) -> Application | None:
@@ -68,45 +96,69 @@ def corosync_application(hosts: Sequence[HostState], affected: Sequence[str] = (
         return None
     model, config = max(configs, key=lambda entry: sum(other == entry[1] for _, other in configs))
     addresses: dict[str, dict[int, Address]] = {}
-    node_ids: dict[str, int] = {}
+    aliases: dict[str, str] = {}
     stand_ins: dict[str, str] = {}
     for node in config.nodes:
         resolved = {link: _resolve(name, hosts) for link, name in node.addresses}
         known = {link: address for link, address in resolved.items() if address is not None}
         if known and (host := _host_of(node, known, hosts)) is not None:
-            addresses[host.name], node_ids[host.name] = known, node.node_id or 0
+            addresses[host.name], aliases[node.name or node.address] = known, host.name
         elif known and known == resolved:
             name = _stand_in_name(node)
             if name in addresses or any(other.name == name for other in hosts):
                 continue  # The names differ only in their domains, so the node is left out.
             stand_ins[node.name or str(known[min(known)])] = name
-            addresses[name], node_ids[name] = known, node.node_id or 0
+            addresses[name] = known
     if model.name not in addresses or not _is_on_switches(model, addresses[model.name]):
         addresses = {name: known for name, known in addresses.items() if name not in stand_ins.values()}
         stand_ins = {}
     if len(addresses) < 2:
         return None
-    is_knet = config.transport is Transport.KNET
     links = sorted({link for known in addresses.values() for link in known})
-    daemon = CorosyncCheck(
-        node_ids=node_ids,
-        links=tuple(links) if is_knet else (),
-        # A ring that cannot pass the token or agree on its members changes again within this time.
-        stable_s=config.token_s + max(config.consensus_s, _NEIGHBOUR_CHECK_S) + _MARGIN_S,
-    )
     paths = tuple(_cluster_paths(config, addresses, links))
+    server = _quorum_server(config, hosts)
+    if server is not None and server.name in addresses:
+        server = None
+    if server is not None and config.quorum.device is not None:
+        paths += tuple(_quorum_paths(server, config.quorum.device.port, addresses))
     ranked = list(dict.fromkeys(name for name in (*affected, *addresses) if name in addresses))
     chosen = {*ranked[: _MAX_DAEMONS - 1], ranked[-1]}
     return Application(
         name="corosync",
         addresses=addresses,
         paths=paths,
-        daemon=daemon,
         daemon_hosts=tuple(name for name in addresses if name in chosen),
         cluster=config,
         stand_ins=stand_ins,
         model=model.name,
+        aliases=aliases | stand_ins,
+        quorum_server=server,
     )
+
+
+def _quorum_server(config: ClusterConfig, hosts: Sequence[HostState]) -> QuorumServer | None:
+    device = config.quorum.device
+    if device is None or (address := _resolve(device.host, hosts)) is None or address.is_loopback:
+        return None
+    owner = next((host.name for host in hosts if address in _addresses(host)), "")
+    return QuorumServer(name=owner or "stand-in-qnetd", address=address, is_stand_in=not owner)
+
+
+def _quorum_paths(
+    server: QuorumServer, port: int, addresses: Mapping[str, Mapping[int, Address]]
+) -> Iterator[Path]:
+    """Yield the connection from each node to the server. The kernel chooses the actual source address."""
+    for name, known in addresses.items():
+        yield Path(
+            sender=name,
+            receiver=server.name,
+            source=known[min(known)],
+            destination=server.address,
+            receiver_address=server.address,
+            protocol=IPPROTO_TCP,
+            port=port,
+            link=QUORUM_DEVICE_LINK,
+        )
 
 
 def _read_configs(hosts: Sequence[HostState]) -> list[tuple[HostState, ClusterConfig]]:

@@ -12,9 +12,10 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.workflows.replica.application import corosync_application
 from multicast_harness._internal.workflows.replica.investigation import (
     Investigation,
-    NoReplicaError,
+    Question,
     investigate,
 )
+from multicast_harness._internal.workflows.replica.site_replica import NoReplicaError
 from multicast_harness._internal.workflows.rollout.blame import Culprit
 from multicast_harness._internal.workflows.rollout.gate import Result
 from multicast_harness._internal.workflows.rollout.losses import ConnectivityLoss
@@ -81,9 +82,8 @@ def _restored_files(old: Site, new: Site) -> set[str]:
 
 
 def _investigate(site: Site, on_progress: Callable[[str], None]) -> Investigation:
-    found = investigate(
-        site.inputs, corosync_application, lambda step: on_progress(f"{site.arguments[0]}: {step}")
-    )
+    question = Question(find_application=corosync_application)
+    found = investigate(site, question, lambda step: on_progress(f"{site.arguments[0]}: {step}"))
     if found.is_interrupted:
         raise KeyboardInterrupt
     return found

@@ -5,30 +5,38 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
-from itertools import zip_longest
+from itertools import combinations, zip_longest
 
 from multicast_harness._internal.engine.netns.replica.paths import Path
-from multicast_harness._internal.engine.netns.replica.trial import Observation
-from multicast_harness._internal.workflows.replica.kernel_state.model import Change, StateClass, Suspect
-from multicast_harness._internal.workflows.replica.replica import HostChange, Replica
+from multicast_harness._internal.site.cluster import Transport
+from multicast_harness._internal.workflows.replica.daemons import Daemon
+from multicast_harness._internal.workflows.replica.kernel_state.model import (
+    Change,
+    HostChange,
+    StateClass,
+    Suspect,
+)
 from multicast_harness._internal.workflows.replica.search import smallest_set, without_redundant
+from multicast_harness._internal.workflows.replica.trials import Trials
 
 _MAX_UNEXPLAINED_PAIRS = 3
 """The search by probes ends after it has failed to explain the loss between this many pairs of hosts."""
+_MAX_SWITCH_PAIRS = 5
+"""Pairs of changes to switches are tried among this many of the most likely changes."""
 
 
 @dataclass(slots=True, kw_only=True)
 class Findings:
     """The results of the experiments so far.
 
-    ``lost`` and ``daemon`` describe the replica as it was recorded. ``heals`` is True if resetting all causes
+    ``lost`` and ``daemon_fails`` describe the replica as it was recorded. ``heals`` is True if resetting all causes
     leaves no fault. ``repairs`` has one change for each cause, and then for each latent setting.
-    ``is_verified`` is True if the repairs healed the replica while it was running, and no probe was lost.
+    ``is_verified`` is True if the repairs healed the running replica without loss or side effects.
     ``doubts`` explains what failed when the repairs were tested.
     """
 
     lost: tuple[Path, ...] = ()
-    daemon: Observation | None = None
+    daemon_fails: bool = False
     causes: list[Suspect] = field(default_factory=list)
     heals: bool = False
     latent: list[Suspect] = field(default_factory=list)
@@ -36,11 +44,6 @@ class Findings:
     repairs: list[Change] = field(default_factory=list)
     is_verified: bool = False
     doubts: list[str] = field(default_factory=list)
-
-    @property
-    def daemon_fails(self) -> bool:
-        """Whether the real daemon ran, and was not healthy."""
-        return self.daemon is not None and not self.daemon.is_healthy
 
     @property
     def is_faulty(self) -> bool:
@@ -67,34 +70,38 @@ class Experiments:
     """Fills in ``findings`` step by step, so that an interrupted search still has a result."""
 
     def __init__(
-        self, replica: Replica, suspects: Sequence[Suspect], on_progress: Callable[[str], None]
+        self, trials: Trials, daemon: Daemon, suspects: Sequence[Suspect], on_progress: Callable[[str], None]
     ) -> None:
         self.findings = Findings()
-        self._replica = replica
+        self._trials = trials
+        self._daemon = daemon
         self._suspects = suspects
         self._on_progress = on_progress
-        self._paths: Sequence[Path] = ()
+        self._paths = trials.application.paths
 
-    def run(self, paths: Sequence[Path]) -> None:
+    def run(self, findings: Findings) -> None:
         """Search with probes, which are quick, and let the daemon confirm or correct the result."""
-        self._paths = paths
+        self.findings = findings
         self._choose_first_sender()
-        lost = self._replica.lost((), paths)
-        findings = self.findings = Findings(lost=tuple(path for path in paths if path in lost))
-        findings.daemon = self._replica.start_daemon(()) if self._replica.daemon is not None else None
+        lost = self._trials.lost((), self._paths)
+        findings.lost = tuple(path for path in self._paths if path in lost)
         findings.heals = self._explain_lost_paths(findings.causes)
         findings.repairs = self._repairs_for_probes()
-        if findings.daemon_fails:
-            self._explain_daemon()
+        self._on_progress(f"running {self._trials.application.name} in the replica")
+        findings.daemon_fails = self._daemon.fails(_resets(findings.causes), findings.lost)
         if findings.causes and findings.heals:
             self._explain_other_orders()
             findings.repairs = self._repairs_for_probes()
+            self._drop_covered_repairs()
+        if findings.daemon_fails:
+            self._explain_daemon()
+        if findings.causes and findings.heals:
             self._verify()
 
     @property
     def _first_senders(self) -> Sequence[str]:
         """The hosts to try as the first sender. In a large cluster, these include the affected nodes."""
-        return self._replica.application.daemon_hosts or sorted({path.sender for path in self._paths})
+        return self._trials.application.daemon_hosts or sorted({path.sender for path in self._paths})
 
     def _choose_first_sender(self) -> None:
         """Keep the usual order if it shows a fault, and otherwise look for a first sender that shows one.
@@ -102,89 +109,92 @@ class Experiments:
         NAT applies only to the first packet of a connection, and a host that cannot resolve its peers learns
         their addresses from their requests. Such faults are hidden if the peers send first.
         """
-        replica = self._replica
-        replica.first_sender, replica.other_first_senders = "", ()
-        usual = replica.lost((), self._paths)
-        # If all hosts start together, the probes can show such a fault although the daemon escapes it.
-        failing = {path.sender for path in usual if not path.destination.is_multicast}
-        for first in ("", *self._first_senders):
-            if first and first not in failing and replica.lost_if_first(first, ()) <= usual:
-                continue
-            replica.first_sender = first
-            if replica.lost((), self._paths) if replica.daemon is None else not self._heals_daemon(()):
-                return
-        replica.first_sender = ""
+        trials = self._trials
+        trials.first_sender, trials.other_first_senders = "", ()
+        if not trials.lost((), self._paths):
+            trials.first_sender = next(
+                (first for first in self._first_senders if trials.lost_if_first(first, ())), ""
+            )
 
     def _explain_other_orders(self) -> None:
         """Add the latent settings that drop probes only if a certain host sends first."""
-        replica, resets = self._replica, _resets(self.findings.culprits)
-        remaining = replica.lost(resets, self._paths)
-        senders = [first for first in self._first_senders if replica.lost_if_first(first, resets) - remaining]
+        trials, resets = self._trials, _resets(self.findings.culprits)
+        remaining = trials.lost(resets, self._paths)
+        senders = [first for first in self._first_senders if trials.lost_if_first(first, resets) - remaining]
         if senders:
-            replica.other_first_senders = senders
+            trials.other_first_senders = senders
             self._explain_lost_paths(self.findings.latent)
 
     def _explain_daemon(self) -> None:
         """Add the causes that only affect the daemon. Those that only affect the probes become latent."""
         findings = self.findings
         found = by_probes = findings.causes
-        is_repaired = bool(found) and findings.heals and self._works_while_broken(findings.changes)
+        is_repaired = bool(found) and findings.heals and not self._test_fix(findings.changes)
         findings.heals = False
         if not is_repaired and not (found and self._heals_daemon(found)):
             # Probes do not read the daemon's files, so these files are now the most likely cause.
-            others = [suspect for suspect in self._ranked(self._replica.hosts) if suspect not in found]
+            others = [suspect for suspect in self._ranked(self._trials.hosts) if suspect not in found]
             others.sort(key=lambda suspect: suspect.state_class is not StateClass.FILE)
             more = smallest_set(others, lambda tried: self._heals_daemon([*found, *tried]), _group)
+            more = more or self._heal_on_switches(lambda tried: self._heals_daemon([*found, *tried]))
             if more is None:
                 return
             found = [*found, *more]
-        findings.causes, findings.repairs = without_redundant(found, self._heals_daemon), []
-        findings.latent = [suspect for suspect in by_probes if suspect not in findings.causes]
+        cluster = self._trials.application.cluster
+        # Kronosnet needs all of its paths, so each cause of lost probes also takes a link down.
+        if found is not by_probes or cluster is None or cluster.transport is not Transport.KNET:
+            found = without_redundant(found, self._heals_daemon)
+        if found != by_probes:
+            findings.latent += (suspect for suspect in by_probes if suspect not in found)
+            findings.causes, findings.repairs = found, []
+            findings.repairs = self._repairs_for_probes()
         findings.heals = True
 
     def _repairs_for_probes(self) -> list[Change]:
-        culprits = self.findings.culprits
-        still_lost = self._replica.lost(_resets(culprits), self._paths)
-        resets = [culprit.reset for culprit in culprits]
-        return self._narrowest(lambda tried: self._replica.lost(tried, self._paths) <= still_lost, resets)
+        """Choose the narrowest repairs. Prefer those that leave all other traffic as it is."""
+        culprits, trials = self.findings.culprits, self._trials
+        still_lost = trials.lost(_resets(culprits), self._paths)
+
+        def works(tried: Sequence[HostChange]) -> bool:
+            return trials.lost(tried, self._paths) <= still_lost
+
+        repairs = self._narrowest(works, [culprit.reset for culprit in culprits])
+        if repairs and trials.side_effects(
+            [(each.host, change) for each, change in zip(culprits, repairs, strict=True)]
+        ):
+            return self._narrowest(lambda tried: works(tried) and not trials.side_effects(tried), repairs)
+        return repairs
 
     def _verify(self) -> None:
         """Test the repairs and their undo commands. Choose wider repairs if the daemon needs them."""
         findings = self.findings
-        if not self._works_while_broken(findings.changes):
-            findings.repairs = self._narrowest(self._works_while_broken, findings.repairs)
-        self._drop_covered_repairs()
-        result = self._replica.apply_while_broken(findings.changes, self._paths)
-        lost = self._replica.lost(findings.changes, self._paths)
-        has_repairs = all(
-            suspect.repairs is None or change is not suspect.reset for suspect, change in findings.corrections
-        )
-        findings.is_verified = has_repairs and not lost and self._works_while_broken(findings.changes)
-        findings.doubts += result.stage_errors
-        if not result.is_healthy:
-            findings.doubts.append(
-                "these commands did not heal the running replica, although it is healthy if it starts "
-                "without the cause; the daemon or the host may need a restart"
-            )
+        if self._test_fix(findings.changes):
+            findings.repairs = self._narrowest(lambda tried: not self._test_fix(tried), findings.repairs)
+        findings.doubts += self._test_fix(findings.changes)
+        lost = self._trials.lost(findings.changes, self._paths)
         if path := next((path for path in self._paths if path in lost), None):
             findings.doubts.append(
                 f"after these commands, the replica still loses probes from {path.sender} to {path.receiver}"
             )
+        if effects := self._trials.side_effects(findings.changes):
+            more = f", and {len(effects) - 1} more such effects" if effects[1:] else ""
+            findings.doubts.append(f"this fix also affects other traffic: {effects[0]}{more}")
+        has_repairs = all(
+            suspect.state_class is not StateClass.FIREWALL or change is not suspect.reset
+            for suspect, change in findings.corrections
+        )
+        findings.is_verified = has_repairs and not findings.doubts
         self._check_undo()
 
     def _drop_covered_repairs(self) -> None:
         """Remove the settings that other repairs already bypass, such as a later rule of the same chain."""
-        findings = self.findings
+        findings, trials = self.findings, self._trials
         for index, suspect in reversed(list(enumerate(findings.culprits))):
             # A cause remains a cause even if the repair of a latent setting bypasses it.
             is_cause = suspect in findings.causes
             changes = findings.changes[: len(findings.causes)] if is_cause else findings.changes
             others = [change for position, change in enumerate(changes) if position != index]
-            if not others or self._replica.lost(others, self._paths) - self._replica.lost(
-                changes, self._paths
-            ):
-                continue
-            if self._works_while_broken(others):
+            if others and trials.lost(others, self._paths) <= trials.lost(changes, self._paths):
                 (findings.causes if is_cause else findings.latent).remove(suspect)
                 del findings.repairs[index]
 
@@ -194,41 +204,52 @@ class Experiments:
         One pair of hosts is healed at a time. A replica of only that pair is quicker, and is used unless the
         loss depends on a third host.
         """
-        findings, replica = self.findings, self._replica
+        findings, trials = self.findings, self._trials
         others = [culprit for culprit in findings.culprits if culprit not in found]
         given_up: set[Path] = set()
         failures = 0
-        remaining = replica.lost(_resets(findings.culprits), self._paths)
+        remaining = trials.lost(_resets(findings.culprits), self._paths)
         while remaining - given_up and failures < _MAX_UNEXPLAINED_PAIRS:
             lost = next(path for path in self._paths if path in remaining - given_up)
             pair = {lost.sender, lost.receiver}
             paths = [p for p in self._paths if {p.sender, p.receiver} == pair and p.link == lost.link]
             more = None
-            for hosts in (pair, replica.hosts):
-                if more is None and replica.lost(_resets(findings.culprits), paths, hosts):
+            for hosts in (pair, trials.hosts):
+                if more is None and trials.lost(_resets(findings.culprits), paths, hosts):
                     more = self._heal_paths(paths, set(hosts))
             failures += more is None
             found += more or ()
             given_up.update(paths if more is None else ())
-            remaining = replica.lost(_resets(findings.culprits), self._paths)
+            remaining = trials.lost(_resets(findings.culprits), self._paths)
         found[:] = without_redundant(
-            found, lambda tried: replica.lost(_resets([*others, *tried]), self._paths) <= remaining
+            found, lambda tried: trials.lost(_resets([*others, *tried]), self._paths) <= remaining
         )
         return not remaining
 
     def _heal_paths(self, paths: Sequence[Path], hosts: set[str]) -> list[Suspect] | None:
         known = self.findings.culprits
         # Probes do not read files.
-        suspects = [s for s in self._ranked(hosts) if s not in known and s.state_class is not StateClass.FILE]
+        suspects = [
+            s
+            for s in self._ranked({*hosts, *self._trials.replica.helpers})
+            if s not in known and s.state_class is not StateClass.FILE
+        ]
 
         def heals(tried: Sequence[Suspect]) -> bool:
             self._on_progress(
                 f"probing {paths[0].sender} and {paths[0].receiver} in the replica, with {len(tried)} of "
                 f"{len(suspects)} settings reset"
             )
-            return not self._replica.lost(_resets([*known, *tried]), paths, hosts)
+            return not self._trials.lost(_resets([*known, *tried]), paths, hosts)
 
-        return smallest_set(suspects, heals, _group)
+        return smallest_set(suspects, heals, _group) or self._heal_on_switches(heals)
+
+    def _heal_on_switches(self, heals: Callable[[Sequence[Suspect]], bool]) -> list[Suspect] | None:
+        """Try the changes to the switches singly and in pairs, because many of them exclude each other."""
+        known = self.findings.culprits
+        suspects = [s for s in self._suspects if s.state_class is StateClass.SWITCH and s not in known]
+        sets = (*combinations(suspects, 1), *combinations(suspects[:_MAX_SWITCH_PAIRS], 2))
+        return next((list(tried) for tried in sets if heals(tried)), None)
 
     def _ranked(self, hosts: Iterable[str]) -> list[Suspect]:
         """Interleave the suspects of some hosts, starting with the host that is part of most lost paths."""
@@ -238,14 +259,13 @@ class Experiments:
         return [suspect for row in zip_longest(*lists) for suspect in row if suspect is not None]
 
     def _heals_daemon(self, suspects: Sequence[Suspect]) -> bool:
-        name = self._replica.application.name
+        name = self._trials.application.name
         self._on_progress(f"running {name} in the replica, with {len(suspects) or 'no'} settings reset")
-        return self._replica.start_daemon(_resets(suspects)).is_healthy
+        return self._daemon.heals(_resets(suspects))
 
-    def _works_while_broken(self, changes: Sequence[HostChange]) -> bool:
+    def _test_fix(self, changes: Sequence[HostChange]) -> list[str]:
         self._on_progress("testing the fix in the replica")
-        result = self._replica.apply_while_broken(changes, self._paths)
-        return result.is_healthy and not result.stage_errors
+        return self._daemon.test_fix(changes)
 
     def _narrowest(
         self, works: Callable[[Sequence[HostChange]], bool], fallbacks: Sequence[Change]
@@ -264,7 +284,7 @@ class Experiments:
     def _affected_paths(self, cause: Suspect) -> list[Path]:
         """Return the paths of a cause's host, on the links that the cause disrupts, or else on all links."""
         others = _resets(other for other in self.findings.culprits if other is not cause)
-        links = {path.link for path in self._replica.lost(others, self._paths)}
+        links = {path.link for path in self._trials.lost(others, self._paths)}
         own = [path for path in self._paths if cause.host in {path.sender, path.receiver}]
         return [path for path in own if path.link in links] or own
 
@@ -273,7 +293,7 @@ class Experiments:
         findings = self.findings
         if not any(change.undo for change in findings.repairs):
             return
-        result = self._replica.apply_and_undo(findings.changes, self._paths)
+        result = self._trials.apply_and_undo(findings.changes, self._paths)
         findings.doubts += [error for error in result.stage_errors if error not in findings.doubts]
         if findings.lost and not result.lost:
             findings.doubts.append("in the replica, the undo commands did not restore the original state")

@@ -1,48 +1,89 @@
-"""Build a replica from the collected state of a cluster's hosts, and run the experiments on it."""
+"""Build the replica of a site, and run the experiments on it."""
 
 from __future__ import annotations
 
+import math
+import tempfile
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import closing
-from dataclasses import dataclass
+from contextlib import ExitStack, closing
+from dataclasses import dataclass, field
+from pathlib import Path
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.ingest.bundles import Inputs
-from multicast_harness._internal.workflows.replica.application import Application
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.workflows.case.symptom import Symptom
+from multicast_harness._internal.workflows.replica.application import QUORUM_DEVICE_LINK
+from multicast_harness._internal.workflows.replica.budget import Budget, OutOfTimeError
+from multicast_harness._internal.workflows.replica.cluster_runs import ClusterRuns, FaultRun
+from multicast_harness._internal.workflows.replica.daemons import Corosync, Daemon, Keepalived, OnlyProbes
 from multicast_harness._internal.workflows.replica.experiments import Experiments, Findings
-from multicast_harness._internal.workflows.replica.kernel_state.hosts import Snapshots
-from multicast_harness._internal.workflows.replica.kernel_state.model import HostState
+from multicast_harness._internal.workflows.replica.hypotheses import Kind
+from multicast_harness._internal.workflows.replica.injection import Injections
+from multicast_harness._internal.workflows.replica.matching import in_replica
 from multicast_harness._internal.workflows.replica.omissions import relevant_omissions
-from multicast_harness._internal.workflows.replica.replica import Replica
+from multicast_harness._internal.workflows.replica.site_replica import (
+    SOURCE,
+    FindApplication,
+    NoReplicaError,
+    SiteReplica,
+    build_replica,
+)
 from multicast_harness._internal.workflows.replica.trial_lab import StalledError, TrialLab
-from multicast_harness._internal.workflows.replica.wiring import querier_addresses, wire
-
-_SOURCE = "replica"
-
-
-class NoReplicaError(HarnessError):
-    """Raised when the input does not describe hosts that exchange traffic."""
+from multicast_harness._internal.workflows.replica.trials import Trials
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class Question:
+    """The evidence that a replica is to explain. Without ``observed``, any fault counts as a match.
+
+    ``suspected`` lists the kinds of fault that the diagnosis rules suggest, and ``hinted`` their hosts.
+    Without ``search``, the replica is only observed.
+    """
+
+    find_application: FindApplication
+    observed: Symptom | None = None
+    suspected: Sequence[Kind] = ()
+    hinted: Sequence[str] = ()
+    search: bool = True
+    within_s: float = math.inf
+
+
+@dataclass(slots=True, kw_only=True)
 class Investigation:
     """A replica that has been torn down, and the findings from it."""
 
-    replica: Replica
-    findings: Findings
+    replica: SiteReplica
+    trials: Trials
+    daemon: Daemon
     backend: str
+    findings: Findings = field(default_factory=Findings)
+    injections: Injections = field(default_factory=Injections)
+    omitted_switches: str = ""
+    """The reason why stand-ins replace the imported switches, or an empty string."""
     is_interrupted: bool = False
+    is_out_of_time: bool = False
+
+    @property
+    def fault(self) -> FaultRun | None:
+        """The run of the cluster in its recorded state, or None if corosync has not run."""
+        return self.daemon.fault if isinstance(self.daemon, Corosync) else None
+
+    @property
+    def runs_real_daemon(self) -> bool:
+        """Whether the installed corosync or keepalived runs in the replica."""
+        if isinstance(self.daemon, Corosync):
+            return not self.daemon.runs.why_built_in
+        return isinstance(self.daemon, Keepalived)
 
     @property
     def assumptions(self) -> tuple[Assumption, ...]:
         """The differences between the replica and the real network."""
-        stand_ins = (
-            AssumptionCode.REPLICA_STAND_IN.assumption(file=_SOURCE, reason=reason)
-            for reason in _stand_ins(self.replica)
+        own = (
+            AssumptionCode.REPLICA_STAND_IN.assumption(file=SOURCE, reason=text) for text in self._stand_ins()
         )
-        return (*stand_ins, *(entry for host in self.replica.hosts.values() for entry in host.assumptions))
+        return (*own, *self.replica.assumptions)
 
     @property
     def omissions(self) -> list[Assumption]:
@@ -52,90 +93,146 @@ class Investigation:
             found += relevant_omissions(host, self.replica.application, self.findings.culprits)
         return found
 
-
-def investigate(
-    inputs: Inputs,
-    find_application: Callable[[Sequence[HostState]], Application | None],
-    on_progress: Callable[[str], None],
-    *,
-    search: bool = True,
-) -> Investigation:
-    """Restore the hosts, and search for the cause of any fault that they show.
-
-    Without ``search``, only observe the replica. After Ctrl-C, return the findings so far. Raises HostError
-    if this host cannot run labs, and HarnessError if the hosts cannot be restored.
-    """
-    backend = backends.first_available((backends.VIRTUAL, backends.DEFAULT))
-    on_progress("restoring the hosts in a replica")
-    snapshots = Snapshots(inputs)
-    application = find_application(snapshots.states)
-    if application is None:
-        raise NoReplicaError("the archives do not describe two hosts of one cluster or multicast flow")
-    addresses = {name: tuple(known.values()) for name, known in application.addresses.items()}
-    recorded = snapshots.compare(addresses, application.model)
-    hosts = [host.state for host in recorded]
-    suspects = [suspect for host in recorded for suspect in host.suspects] if search else []
-    with closing(TrialLab(backend, len(hosts))) as lab:
-        replica = Replica(lab.run, hosts, wire(hosts, application.addresses), application)
-        experiments = Experiments(replica, suspects, on_progress)
-        try:
-            _experiment(replica, experiments)
-        except KeyboardInterrupt:
-            return Investigation(
-                replica=replica, findings=experiments.findings, backend=backend, is_interrupted=True
+    def _stand_ins(self) -> Iterator[str]:
+        if self.omitted_switches:
+            yield f"the imported switches are left out, because {self.omitted_switches}"
+        first = self.fault.scenario.onset.first_sender if self.fault else ""
+        if first := first or self.trials.first_sender:
+            yield (
+                f"{first} is assumed to have sent first, with empty neighbour and connection tables; the fault "
+                "does not appear otherwise"
             )
-    return Investigation(replica=replica, findings=experiments.findings, backend=backend)
+        untested = "and its configuration is not tested"
+        if isinstance(self.daemon, Corosync) and (reason := self.daemon.runs.why_built_in):
+            yield f"corosync {reason}, so the built-in cluster node stands in for it, {untested}"
+        elif self.replica.application.keepalived is not None and not self.runs_real_daemon:
+            yield f"keepalived is not installed on this machine, so probes stand in for it, {untested}"
 
 
-def _experiment(replica: Replica, experiments: Experiments) -> None:
-    """Run the experiments on plain switches. If multicast works there, try switches that snoop."""
-    paths = replica.application.paths
-    replica.restore()
-    try:
-        experiments.run(paths)
-    except StalledError:
-        # For example, kronosnet retries without a pause if a "prohibit" route rejects a packet.
-        replica.use_only_probes("stopped virtual time by computing without a pause")
-        experiments.run(paths)
-    if not experiments.findings.is_faulty:
-        replica.queriers = querier_addresses(list(replica.hosts.values()), paths, replica.wiring)
-        if replica.queriers and replica.lost((), paths):
-            replica.use_only_probes("does not notice the loss of multicast while it is idle")
-            experiments.run(paths)
+def investigate(site: Site, question: Question, on_progress: Callable[[str], None]) -> Investigation:
+    """Restore a site, and search for the cause of any fault that it shows.
+
+    After Ctrl-C or the time limit, return the findings so far. Raises HostError if this host cannot run labs,
+    and HarnessError if the hosts cannot be restored.
+    """
+    with ExitStack() as stack:
+        investigator = _Investigator(site, question, on_progress, stack)
+        try:
+            investigator.run()
+        except (KeyboardInterrupt, OutOfTimeError) as stop:
+            if investigator.result is None:
+                raise
+            investigator.result.is_interrupted = isinstance(stop, KeyboardInterrupt)
+            investigator.result.is_out_of_time = isinstance(stop, OutOfTimeError)
+    assert investigator.result is not None
+    return investigator.result
+
+
+class _Investigator:
+    """Runs the stages of an investigation, and keeps ``result`` up to date. The ``stack`` ends its labs."""
+
+    def __init__(
+        self, site: Site, question: Question, on_progress: Callable[[str], None], stack: ExitStack
+    ) -> None:
+        self._site = site
+        self._question = question
+        self._on_progress = on_progress
+        self._stack = stack
+        self._backend = backends.first_available((backends.VIRTUAL, backends.DEFAULT))
+        self._budget = Budget(question.within_s)
+        hosts = len(site.inputs.snapshots)
+        self._lab = stack.enter_context(closing(TrialLab(self._backend, hosts, self._budget)))
+        self.result: Investigation | None = None
+
+    def run(self) -> None:
+        """Try the imported switches, then stand-ins that snoop, and finally the hypotheses."""
+        self._on_progress("restoring the hosts in a replica")
+        try:
+            result = self._restore(has_switches=True)
+        except NoReplicaError:
+            raise
+        except HarnessError as error:
+            if not self._site.switches:
+                raise
+            result = self._restore(has_switches=False)
+            result.omitted_switches = f"a lab cannot run them ({str(error).splitlines()[0]})"
+        self._experiment(result)
+        is_unexplained = result.findings.lost and not result.findings.heals
+        if (
+            result.replica.network.imported
+            and is_unexplained
+            and not (result.fault and result.fault.is_compatible)
+        ):
+            result = self._restore(has_switches=False)
+            result.omitted_switches = (
+                "they lose other traffic than the real ones, so the cabling may be wrong"
+            )
+            self._experiment(result)
+        if not result.findings.is_faulty:
+            self._try_snooping(result)
+        daemon = result.daemon
+        if isinstance(daemon, Corosync) and not result.findings.daemon_fails and self._has_symptom(daemon):
+            result.injections.run(
+                daemon.runs, self._question.suspected, self._question.hinted, self._on_progress
+            )
+
+    def _restore(self, *, has_switches: bool, has_device: bool = True) -> Investigation:
+        question = self._question
+        replica = build_replica(
+            self._site, question.find_application, has_switches=has_switches, has_device=has_device
+        )
+        trials = Trials(self._lab.run, replica)
+        self.result = Investigation(
+            replica=replica, trials=trials, daemon=self._daemon(trials), backend=self._backend
+        )
+        trials.restore()
+        paths = replica.application.paths
+        to_device = {path for path in paths if path.link == QUORUM_DEVICE_LINK}
+        is_working = question.observed is not None and not question.observed.lacks_device
+        if to_device and is_working and to_device <= trials.lost((), paths):
+            # The archives do not show the network between the nodes and the server.
+            return self._restore(has_switches=has_switches, has_device=False)
+        return self.result
+
+    def _daemon(self, trials: Trials) -> Daemon:
+        application, observed = trials.application, self._question.observed
+        if application.cluster is None:
+            return OnlyProbes(trials) if trials.keepalived is None else Keepalived(trials)
+        folder = Path(self._stack.enter_context(tempfile.TemporaryDirectory(prefix="mcast-replica-")))
+        runs = ClusterRuns(
+            trials.replica,
+            observed and in_replica(observed, application),
+            self._backend,
+            folder,
+            self._budget,
+        )
+        return Corosync(trials, self._stack.enter_context(closing(runs)))
+
+    def _experiment(self, result: Investigation) -> None:
+        suspects = result.replica.suspects if self._question.search else ()
+        result.findings = Findings()
+        try:
+            Experiments(result.trials, result.daemon, suspects, self._on_progress).run(result.findings)
+        except StalledError:
+            if not isinstance(result.daemon, Corosync) or result.daemon.runs.why_built_in:
+                raise
+            # For example, kronosnet retries without a pause if a "prohibit" route rejects a packet.
+            result.daemon.runs.why_built_in = "stopped virtual time by computing without a pause"
+            self._experiment(result)
+
+    def _try_snooping(self, result: Investigation) -> None:
+        """Repeat the experiments if the hosts lose multicast only on switches that snoop."""
+        replica = result.replica
+        replica.queriers = replica.network.querier_addresses()
+        if replica.queriers and result.trials.lost((), replica.application.paths):
+            self._experiment(result)
         else:
             replica.queriers = {}
 
-
-def _stand_ins(replica: Replica) -> Iterator[str]:
-    application, wiring = replica.application, replica.wiring
-    if replica.queriers:
-        yield "the real switches are assumed to snoop, with a querier; the replica is healthy otherwise"
-    else:
-        yield "the hosts are connected to switches that forward every frame, instead of the real switches"
-    for name in application.stand_ins.values():
-        addresses = ", ".join(map(str, application.addresses[name].values()))
-        yield (
-            f"there is no archive from {name}, so a host with default settings and {addresses} stands in for "
-            f"it, with the VLAN, MTU and corosync files of {application.model}"
+    def _has_symptom(self, daemon: Corosync) -> bool:
+        observed = daemon.runs.observed
+        return (
+            observed is not None
+            and not observed.is_past
+            and (observed.has_cluster_fault or observed.is_stalled)
         )
-    if replica.first_sender:
-        yield (
-            f"{replica.first_sender} is assumed to have sent first, with empty neighbour and connection "
-            "tables; the fault does not appear otherwise"
-        )
-    if wiring.router is not None:
-        yield "a router without any filter connects the subnets, instead of the real gateways"
-    for host, adapter in wiring.looping:
-        yield f"{adapter} of {host} is not connected, because its bridge would form a loop"
-    if application.daemon is not None and replica.daemon is None:
-        yield (
-            f"{application.name} {replica.why_no_daemon}, so probes with its addresses and ports "
-            "stand in for it, and its configuration is not tested"
-        )
-    elif replica.daemon is not None and len(application.daemon_hosts) < len(application.addresses):
-        names = ", ".join(application.daemon_hosts)
-        yield f"all paths are probed, but {application.name} runs only on {names}"
-    if application.cluster is not None and (
-        absent := len(application.cluster.nodes) - len(application.addresses)
-    ):
-        yield f"{absent} of the cluster's {len(application.cluster.nodes)} nodes are missing from the replica"

@@ -14,8 +14,8 @@ from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6, IGMP
 from multicast_harness._internal.site.firewall import RuleLine, reaching_hooks
 from multicast_harness._internal.workflows.replica.application import Application
+from multicast_harness._internal.workflows.replica.interface_stacks import owners_of, stack_of
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostState, Interface, Suspect
-from multicast_harness._internal.workflows.replica.wiring import owners_of, stack_of
 
 
 def relevant_omissions(

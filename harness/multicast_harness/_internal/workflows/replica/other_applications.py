@@ -9,8 +9,8 @@ from ipaddress import IPv4Address, IPv4Interface, IPv6Interface, ip_address
 from itertools import permutations
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import VrrpInUse
-from multicast_harness._internal.engine.netns.replica.daemon_logs import KeepalivedCheck
 from multicast_harness._internal.engine.netns.replica.paths import Path
+from multicast_harness._internal.engine.netns.replica.vrrp_states import KeepalivedCheck
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.flows import Flow
 from multicast_harness._internal.workflows.replica.application import Application
@@ -69,7 +69,7 @@ def vrrp_application(hosts: Sequence[HostState], instances: Sequence[VrrpInUse])
         name="keepalived",
         addresses=addresses,
         paths=tuple(paths),
-        daemon=daemon,
+        keepalived=daemon,
         daemon_hosts=tuple(addresses),
     )
 

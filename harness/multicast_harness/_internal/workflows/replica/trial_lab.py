@@ -18,6 +18,7 @@ from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.files import write_atomically
 from multicast_harness._internal.plan.live_steps import LiveScenario
 from multicast_harness._internal.scenario.loader import load
+from multicast_harness._internal.workflows.replica.budget import Budget
 from multicast_harness._internal.workflows.testing.session import LabFailure, Session
 
 _EMPTY_LAB = """\
@@ -37,20 +38,26 @@ class StalledError(LabError):
 class TrialLab:
     """Runs trials. The lab starts with the first trial, and starts again after a trial has ended it."""
 
-    def __init__(self, backend: str, hosts: int) -> None:
+    def __init__(self, backend: str, hosts: int, budget: Budget) -> None:
+        self._budget = budget
         self._backend = backend
         self._setup_limit_s = _SECONDS_PER_HOST * hosts
         self._stack = ExitStack()
         self._session: Session | None = None
 
     def run(self, trial: Trial) -> Sequence[Observation]:
-        """Run a trial. Raises StalledError, LabError or HostError."""
+        """Run a trial. Raises StalledError, OutOfTimeError, LabError or HostError."""
         from multicast_harness._internal.engine.netns.replica.execution import run_trial  # noqa: PLC0415  needs Linux
 
+        self._budget.check()
         if self._session is None or not self._session.is_usable:
             self.close()
             self._session = self._open()
-        duration_s = self._setup_limit_s + sum(stage.limit_s for stage in trial.stages)
+        duration_s = (
+            self._setup_limit_s
+            + trial.warm_up_s * len(trial.stages)
+            + sum(stage.limit_s for stage in trial.stages)
+        )
         try:
             return cast(
                 "list[Observation]",

@@ -106,6 +106,8 @@ class Devices:
         self._fabric = fabric_of(plan, wiring, self._real)
         self._neighbours = StaticNeighbours(plan, self._fabric)
         self._state = HostStates(plan, self._fabric)
+        self.on_build: Callable[[], None] = lambda: None
+        """Called when the links exist, to configure hosts before their ports negotiate."""
         self.on_commands: Callable[[str], None] = lambda _: None
         """Called after a timeline step has run commands on a host, which may have moved its addresses."""
         self.on_reset: Callable[[str], None] = lambda _: None
@@ -154,6 +156,7 @@ class Devices:
         self._trees.start()
         self._disable_offload(self._plan.hosts)
         self._wait_for_addresses(self._plan.hosts)
+        self.on_build()
         self._state.set_up()
         self._live_ports.negotiate()
         self._trees.converge()

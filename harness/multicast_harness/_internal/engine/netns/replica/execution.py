@@ -1,30 +1,29 @@
-"""Run a trial in new namespaces of a lab's process. A trial leaves no state behind."""
+"""Build the network of a trial in a lab's process, and run its stages. No state is left behind."""
 
 from __future__ import annotations
 
-import os
 import re
+import socket
 from collections.abc import Mapping, Sequence
-from contextlib import ExitStack, closing
+from contextlib import ExitStack, closing, suppress
 from copy import deepcopy
 from dataclasses import replace
-from socket import IPPROTO_UDP
+from functools import partial
+from ipaddress import ip_address
 
 from multicast_harness._internal.engine.netns.hosts.commands import run_commands
-from multicast_harness._internal.engine.netns.linux.namespaces import (
-    create_namespace,
-    inside,
-    quiet_namespace,
-)
-from multicast_harness._internal.engine.netns.replica.daemons import Daemons
+from multicast_harness._internal.engine.netns.linux.interfaces import find_address
+from multicast_harness._internal.engine.netns.linux.namespaces import inside
+from multicast_harness._internal.engine.netns.network.devices import Devices
+from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.engine.netns.replica.keepalived import Daemons
 from multicast_harness._internal.engine.netns.replica.probes import Probes
 from multicast_harness._internal.engine.netns.replica.trial import Observation, Trial
-from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.linux_commands import HANDLE, LinuxCommand, command
 
 _PRINTED_HANDLE = re.compile(r"^(?:insert|add) rule .*# handle (\d+)$", re.MULTILINE)
-_SWITCH_MTU = 65535
 _DISCARD_PORT = 9
 _HEAD_START_S = 0.1
 _LINK_UP_S = 0.15
@@ -34,11 +33,15 @@ _LINK_UP_S = 0.15
 def run_trial(trial: Trial, loop: Loop) -> list[Observation]:
     """Return an observation for each stage that has a time limit. Raises LabError or HostError."""
     with ExitStack() as stack:
-        namespaces = {host.name: _new_namespace(stack) for host in trial.hosts}
-        with inside(_new_namespace(stack)):
-            quiet_namespace()
-            _build_switches(trial, namespaces)
-        restore_errors = _restore(trial, namespaces)
+        clock = Clock(speed=trial.plan.speed)
+        devices = stack.enter_context(closing(Devices(trial.plan, loop, clock, lambda _: None)))
+        restore_errors: dict[tuple[str, int], str] = {}
+        devices.on_build = partial(_restore, trial, devices, restore_errors)
+        devices.build()
+        devices.start()
+        clock.start()
+        devices.impair(trial.plan.impaired)
+        namespaces = devices.namespaces()
         observer: Probes | Daemons
         if trial.daemon is None:
             observer = Probes(trial.paths, namespaces, loop, trial.warm_up_s)
@@ -61,6 +64,7 @@ def run_trial(trial: Trial, loop: Loop) -> list[Observation]:
                     is_healthy=observer.observe(stage.limit_s),
                     lost=observer.lost if isinstance(observer, Probes) else frozenset(),
                     daemons=deepcopy(observer.states) if isinstance(observer, Daemons) else {},
+                    routes=_routes(trial, namespaces),
                     restore_errors=restore_errors,
                     stage_errors=tuple(stage_errors),
                 )
@@ -75,7 +79,7 @@ def _send_first(trial: Trial, namespaces: Mapping[str, int], loop: Loop) -> None
     resolve the addresses with packets to another port, which leaves the paths without tracked connections.
     """
     inbound = [
-        replace(path, destination=path.receiver_address, protocol=IPPROTO_UDP, port=_DISCARD_PORT)
+        replace(path, destination=path.receiver_address, protocol=socket.IPPROTO_UDP, port=_DISCARD_PORT)
         for path in trial.paths
         if path.receiver == trial.first_sender
     ]
@@ -88,43 +92,29 @@ def _send_first(trial: Trial, namespaces: Mapping[str, int], loop: Loop) -> None
         probes.observe(_HEAD_START_S)
 
 
-def _build_switches(trial: Trial, namespaces: Mapping[str, int]) -> None:
-    """Create the switches in the current namespace, and connect the adapters of the hosts to them."""
-    adapters = [(host.name, adapter) for host in trial.hosts for adapter in host.adapters]
-    commands = [
-        command("ip", "link", "add", "name", switch, "up", "type", "bridge", "mcast_snooping", 0)
-        for switch in dict.fromkeys(adapter.switch for _, adapter in adapters)
-    ]
-    for number, (host, adapter) in enumerate(adapters):
-        state = "up" if adapter.has_carrier else "down"
-        port = ("name", f"port{number}", state, "mtu", _SWITCH_MTU, "master", adapter.switch)
-        peer = ("name", adapter.name, "mtu", 1500, "netns", f"/proc/{_own_id()}/fd/{namespaces[host]}")
-        commands.append(command("ip", "link", "add", *port, "type", "veth", "peer", *peer))
-    commands += trial.switch_commands
-    for attempted, result in zip(commands, run_commands(commands), strict=True):
-        if result.error:
-            raise LabError(f"cannot build the switches of the replica: {attempted}: {result.error}")
-
-
-def _restore(trial: Trial, namespaces: Mapping[str, int]) -> dict[tuple[str, int], str]:
-    errors = {}
+def _restore(trial: Trial, devices: Devices, errors: dict[tuple[str, int], str]) -> None:
     for host in trial.hosts:
-        with inside(namespaces[host.name]):
+        with devices.enter_host(host.name):
             for index, result in enumerate(run_commands(host.commands)):
                 if result.error:
                     errors[host.name, index] = result.error
-    return errors
 
 
-def _own_id() -> str:
-    """Return the ID of this process in /proc, which can belong to an outer PID namespace."""
-    return os.readlink("/proc/self")  # noqa: PTH115  the target is needed as text
-
-
-def _new_namespace(stack: ExitStack) -> int:
-    namespace = create_namespace()
-    stack.callback(os.close, namespace)
-    return namespace
+def _routes(trial: Trial, namespaces: Mapping[str, int]) -> dict[tuple[str, Address], str]:
+    """Return the interface from which each host would send to its addresses. Connecting sends no packet."""
+    routes = {}
+    for host in trial.hosts:
+        for address in host.lookups:
+            family = socket.AF_INET if address.version == 4 else socket.AF_INET6
+            with (
+                suppress(OSError),
+                inside(namespaces[host.name]),
+                socket.socket(family, socket.SOCK_DGRAM) as sock,
+            ):
+                sock.connect((str(address), _DISCARD_PORT))
+                source = ip_address(sock.getsockname()[0].partition("%")[0])
+                routes[host.name, address] = socket.if_indextoname(find_address(source)[0])
+    return routes
 
 
 def _run_as_printed(host: str, commands: Sequence[LinuxCommand], handles: list[str]) -> list[str]:

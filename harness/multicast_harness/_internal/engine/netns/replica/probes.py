@@ -75,6 +75,8 @@ class Probes:
 
     def _open(self, path: Path) -> socket.socket | None:
         """Open both ends of a path, and return the sending socket. Return None if it cannot be opened."""
+        if path.protocol == socket.IPPROTO_TCP:
+            return self._connect(path)
         with suppress(OSError), inside(self._namespaces[path.receiver]):
             is_new = (path.receiver, path.destination, path.protocol, path.port) not in self._sockets
             interface = find_address(path.receiver_address)[0]
@@ -87,6 +89,22 @@ class Probes:
             if path.destination.is_multicast:
                 _set_multicast_options(sender, path, interface)
             return sender
+        return None
+
+    def _connect(self, path: Path) -> socket.socket | None:
+        """Start a TCP connection. The kernel of the receiver completes it, without a call to accept."""
+        family = socket.AF_INET if path.destination.version == 4 else socket.AF_INET6
+        address = str(path.destination), path.port
+        key = path.receiver, path.destination, path.protocol, path.port
+        with suppress(OSError):
+            if key not in self._sockets:
+                with inside(self._namespaces[path.receiver]):
+                    self._sockets[key] = socket.create_server(address, family=family)
+            with inside(self._namespaces[path.sender]):
+                client = socket.socket(family, socket.SOCK_STREAM | socket.SOCK_NONBLOCK)
+            self._sockets[path.sender, path.source, path.protocol, 0] = client
+            client.connect_ex(address)
+            return client
         return None
 
     def _socket(
@@ -112,6 +130,11 @@ class Probes:
 
     def _send(self, sender: socket.socket, index: int) -> None:
         path = self._paths[index]
+        if path.protocol == socket.IPPROTO_TCP:
+            with suppress(OSError):  # not connected
+                sender.getpeername()
+                self._arrived.add((index, self._round))
+            return
         payload = _PAYLOAD.pack(_MARKER, index, self._round).rjust(path.size, b"\0")
         with suppress(OSError):  # a missing route or a firewall rule is loss, like any other
             sender.sendto(payload, (str(path.destination), path.port))

@@ -1,32 +1,25 @@
-"""The description of one experiment on a replica, and its result."""
+"""The description of one short experiment on a replica, and its result."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.engine.netns.replica.daemon_logs import DaemonCheck, DaemonState
 from multicast_harness._internal.engine.netns.replica.paths import Path
+from multicast_harness._internal.engine.netns.replica.vrrp_states import DaemonState, KeepalivedCheck
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Adapter:
-    """A network adapter, and the switch that it is connected to."""
-
-    name: str
-    switch: str
-    has_carrier: bool = True
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
 class TrialHost:
-    """A host, with the commands that restore it and the files that its daemon sees."""
+    """A host, with the commands that restore it, the files of its daemon, and addresses to look up."""
 
     name: str
-    adapters: tuple[Adapter, ...]
     commands: tuple[LinuxCommand, ...]
     files: Mapping[str, str] = field(default_factory=dict)
+    lookups: tuple[Address, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -42,30 +35,31 @@ class Observation:
     """The state at the end of a stage.
 
     ``restore_errors`` maps a host and the index of one of its commands to the error message. ``stage_errors``
-    describes the commands of the stages that failed.
+    describes the commands of the stages that failed. ``routes`` maps a host and each address to which it has
+    a route to the interface of the source address.
     """
 
     restore_errors: Mapping[tuple[str, int], str]
     stage_errors: tuple[str, ...]
     lost: frozenset[Path] = frozenset()
     daemons: Mapping[str, DaemonState] = field(default_factory=dict)
+    routes: Mapping[tuple[str, Address], str] = field(default_factory=dict)
     is_healthy: bool
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Trial:
-    """The hosts to restore, and the stages to run on them in order.
+    """The network to build, the hosts to restore in it, and the stages to run on them in order.
 
-    The trial observes the daemon if there is one, and otherwise it probes the paths. The switches forward all
-    frames, with or without a VLAN tag. ``switch_commands`` can change that. Probes start
+    The trial observes keepalived if it has a ``daemon``, and otherwise it probes the paths. Probes start
     ``warm_up_s`` after their receivers have joined. ``first_sender`` names a host that uses its paths before
     the first observation.
     """
 
+    plan: Plan
     hosts: tuple[TrialHost, ...]
     stages: tuple[Stage, ...]
     paths: tuple[Path, ...] = ()
-    daemon: DaemonCheck | None = None
-    switch_commands: tuple[LinuxCommand, ...] = ()
+    daemon: KeepalivedCheck | None = None
     warm_up_s: float = 0.0
     first_sender: str = ""

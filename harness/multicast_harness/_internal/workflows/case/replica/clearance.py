@@ -6,6 +6,7 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.diagnostics.diagnosis.facts import Place
 from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
 from multicast_harness._internal.errors import ExitCode, HarnessError
+from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.net.protocols.firewall.conditions import (
     Field,
     RangeCondition,
@@ -17,11 +18,10 @@ from multicast_harness._internal.reporting.case import ReplicaReport, ReplicaSta
 from multicast_harness._internal.site.firewall import ListedRule, Listing
 from multicast_harness._internal.site.openings import MEMBERSHIP
 from multicast_harness._internal.workflows.case.reading import Reading, apply_rules, require_health
+from multicast_harness._internal.workflows.case.replica.description import describe_replica
 from multicast_harness._internal.workflows.case.replica.replication import Replication
-from multicast_harness._internal.workflows.case.replica.symptom import describe_replica
 from multicast_harness._internal.workflows.replica.application import corosync_application
-from multicast_harness._internal.workflows.replica.investigation import investigate
-from multicast_harness._internal.workflows.replica.replica import Replica
+from multicast_harness._internal.workflows.replica.investigation import Investigation, Question, investigate
 from multicast_harness._internal.workflows.trial import OnProgress
 
 _FAMILIES = frozenset({"arp", "bridge", "netdev"})
@@ -41,7 +41,9 @@ _MEMBERSHIP_VALUES = {Field.PROTOCOL: (IGMP,), Field.MESSAGE_TYPE: MEMBERSHIP[6]
 _FIRST_EPHEMERAL_PORT = 32768
 
 
-def evaluate_rules(reading: Reading, on_progress: OnProgress) -> tuple[Reading, Replication | None]:
+def evaluate_rules(
+    site: Site, reading: Reading, on_progress: OnProgress
+) -> tuple[Reading, Replication | None]:
     """Return the reading without the unevaluated rules if a replica shows that they are harmless.
 
     A replica is built only if these rules are the sole reason for an unverified result.
@@ -58,7 +60,9 @@ def evaluate_rules(reading: Reading, on_progress: OnProgress) -> tuple[Reading, 
     if cleared.exit_code is not ExitCode.PASSED:
         return reading, None
     try:
-        investigation = investigate(reading.material.inputs, corosync_application, on_progress, search=False)
+        investigation = investigate(
+            site, Question(find_application=corosync_application, search=False), on_progress
+        )
     except HarnessError:  # the rules remain listed as not evaluated
         return reading, None
     status, doubt, state = ReplicaStatus.HEALTHY, "", describe_replica(investigation)
@@ -66,7 +70,7 @@ def evaluate_rules(reading: Reading, on_progress: OnProgress) -> tuple[Reading, 
         status, doubt, state = ReplicaStatus.INTERRUPTED, "the experiments were interrupted", ""
     elif investigation.findings.is_faulty:
         status, doubt = ReplicaStatus.DIFFERENT, "a replica of the hosts loses traffic"
-    elif not all(_is_faithful(investigation.replica, host) for host in hosts if host):
+    elif not all(_is_faithful(investigation, host) for host in hosts if host):
         doubt = "the replica does not cover all settings, links or traffic of their hosts"
     result = f"remain unverified, because {doubt}" if doubt else "pass the traffic of corosync in a replica"
     text = f"The rules at {join_names(entry.location for entry in reading.unexplained)} {result}."
@@ -104,10 +108,11 @@ def _is_testable(rule: FirewallRule) -> bool:
     return all(match.name.startswith(_CONSTANT_HEADERS) for match in rule.unknown_matches)
 
 
-def _is_faithful(replica: Replica, name: str) -> bool:
+def _is_faithful(investigation: Investigation, name: str) -> bool:
     """Return whether the real daemon ran on a completely restored host, and used all of its paths."""
+    replica = investigation.replica
     if (
-        replica.daemon is None
+        not investigation.runs_real_daemon
         or replica.application.stand_ins
         or name not in replica.application.daemon_hosts
     ):
@@ -116,4 +121,4 @@ def _is_faithful(replica: Replica, name: str) -> bool:
     is_restored = all(entry.code is not AssumptionCode.STATE_NOT_RESTORED for entry in host.assumptions)
     # A rule can affect only the backup member of a bond, or the link-layer address of a real gateway.
     has_bond = any(interface.kind == "bond" for interface in host.interfaces)
-    return is_restored and not has_bond and replica.wiring.router is None
+    return is_restored and not has_bond and replica.network.router is None

@@ -18,10 +18,10 @@ from multicast_harness._internal.diagnostics.diagnosis.cause_types import (
 )
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.experiments import ResetSetting
 from multicast_harness._internal.diagnostics.diagnosis.facts import Place
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
 from multicast_harness._internal.errors import HarnessError, HostError
 from multicast_harness._internal.ingest.bundles.names import has_archive_suffix
+from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.reporting.case import (
     CaseFix,
     ReplicaCause,
@@ -31,27 +31,37 @@ from multicast_harness._internal.reporting.case import (
 from multicast_harness._internal.site.flows import Flow
 from multicast_harness._internal.terminal import replace_unprintable
 from multicast_harness._internal.workflows.case.reading import Reading
-from multicast_harness._internal.workflows.case.replica.fix_steps import fix_step, remedy
-from multicast_harness._internal.workflows.case.replica.symptom import (
-    affected_hosts,
+from multicast_harness._internal.workflows.case.replica.description import (
+    absent_nodes,
+    compare,
+    describe_parts,
     describe_replica,
-    matches_cluster,
+)
+from multicast_harness._internal.workflows.case.replica.fix_steps import fix_step, remedy
+from multicast_harness._internal.workflows.case.replica.hypotheses import (
+    HYPOTHESIS_KEY,
+    hypothesis_cause,
+    list_matches,
+    suspected_kinds,
 )
 from multicast_harness._internal.workflows.case.symptom import Symptom
 from multicast_harness._internal.workflows.replica.application import Application, corosync_application
 from multicast_harness._internal.workflows.replica.investigation import (
     Investigation,
-    NoReplicaError,
+    Question,
     investigate,
 )
-from multicast_harness._internal.workflows.replica.kernel_state.model import HostState
+from multicast_harness._internal.workflows.replica.kernel_state.model import HostState, StateClass
+from multicast_harness._internal.workflows.replica.matching import affected_hosts
 from multicast_harness._internal.workflows.replica.other_applications import (
     flow_application,
     vrrp_application,
 )
+from multicast_harness._internal.workflows.replica.site_replica import NoReplicaError
 from multicast_harness._internal.workflows.trial import OnProgress
 
 CAUSE_KEY = "replica-experiment"
+_MATCHING = frozenset({ReplicaStatus.REPRODUCED, ReplicaStatus.PARTLY_REPRODUCED})
 _VRRP_OUTAGES = frozenset({"vrrp-two-masters", "vrrp-no-master", "vrrp-flapping", "vrrp-router-down"})
 _LOOK_ELSEWHERE = (
     "Look next at the switches and the cabling, at the load and the processes of the hosts, and at the state "
@@ -59,6 +69,7 @@ _LOOK_ELSEWHERE = (
 )
 _CHECK_SWITCHES = "Check the switches and the cabling first, because a replica of the hosts is healthy."
 _CHECK_ABSENT = "Run `mcast collect` on {} too, because the fault can be there or in the network."
+_OUT_OF_TIME = "The time limit ended the experiments, so their findings are incomplete; raise --lab-within."
 _NOT_PERSISTENT = "the commands change only the running host; correct its configuration files as well"
 
 
@@ -84,8 +95,11 @@ class Replication:
     @property
     def is_conclusive(self) -> bool:
         """Whether the replica showed the observed fault, and its causes explain all of it."""
-        is_reproduced = self.report.status is ReplicaStatus.REPRODUCED
-        return is_reproduced and self.investigation is not None and self.investigation.findings.heals
+        return (
+            self.report.status in _MATCHING
+            and self.investigation is not None
+            and self.investigation.findings.heals
+        )
 
     def with_causes(self, reading: Reading) -> Reading:
         """Add the causes that were found by experiment.
@@ -93,18 +107,28 @@ class Replication:
         They rank first if the replica shows the observed fault. If they explain it completely, the inferred
         causes on the hosts are no longer probable.
         """
+        if self.investigation is not None and self.investigation.injections.matches:
+            found = [cause for cause in reading.assessment.faults if cause.kind.level is Level.CAUSE]
+            others = (cause for cause in reading.causes if cause not in found)
+            return _with_ranking(reading, (*found, hypothesis_cause(self.investigation), *others))
         if self.investigation is None or not self.investigation.findings.causes:
             return reading
-        is_reproduced = self.report.status is ReplicaStatus.REPRODUCED
+        is_reproduced = self.report.status in _MATCHING
         found = list(_causes(self.investigation, is_reproduced=is_reproduced))
-        inferred = [_superseded(cause) if self.is_conclusive else cause for cause in reading.causes]
+        has_switches = self.investigation.replica.network.imported is not None
+        inferred = [
+            _superseded(cause, has_switches=has_switches) if self.is_conclusive else cause
+            for cause in reading.causes
+        ]
         probable = [] if is_reproduced else list(reading.assessment.faults)
-        causes = (*probable, *found, *(cause for cause in inferred if cause not in probable))
-        sentence = verdict(reading.facts, causes, recognised=True)
-        return replace(reading, causes=causes, assessment=assess(reading.facts, causes), verdict=sentence)
+        return _with_ranking(
+            reading, (*probable, *found, *(cause for cause in inferred if cause not in probable))
+        )
 
     def fix(self, reading: Reading) -> CaseFix | None:
         """Return the replica's fix, or None if the replica did not find the first cause."""
+        if reading.faults and reading.faults[0].key == HYPOTHESIS_KEY:
+            return CaseFix(text=reading.faults[0].kind.remedy, is_verified=False, tested_in="replica")
         if self.investigation is None or not reading.faults or reading.faults[0].key != CAUSE_KEY:
             return None
         findings = self.investigation.findings
@@ -128,7 +152,7 @@ class Replication:
             "can need to recover"
             for suspect in findings.latent
         )
-        if absent := _absent_nodes(self.investigation):
+        if absent := absent_nodes(self.investigation):
             notes.append(f"the state of {absent} was not restored, and can contain the same fault")
         if any(step.commands and not step.notes for step in steps):
             notes.append(_NOT_PERSISTENT)
@@ -142,8 +166,13 @@ class Replication:
         )
 
 
+def _with_ranking(reading: Reading, causes: tuple[Cause, ...]) -> Reading:
+    sentence = verdict(reading.facts, causes, recognised=True)
+    return replace(reading, causes=causes, assessment=assess(reading.facts, causes), verdict=sentence)
+
+
 def replicate(
-    reading: Reading, observed: Symptom, on_progress: OnProgress, *, lab: bool
+    site: Site, reading: Reading, observed: Symptom, on_progress: OnProgress, *, within_s: float
 ) -> Replication | None:
     """Build a replica and run the experiments. Any failure is described in the result.
 
@@ -153,27 +182,32 @@ def replicate(
     has_fault = _needs_cluster(reading, observed) or _has_vrrp_fault(reading)
     if not has_state or not (has_fault or _reported_flows(reading)):
         return None
-    if not lab:
+    if not within_s:
         return _not_attempted("Labs are turned off; allow them to find the cause by experiment.")
     for gap in reading.material.inputs.unread:
         if has_archive_suffix(gap.name):
             return _failed(replace_unprintable(f"{gap.name}: {gap.reason}, or leave it out"))
+    question = Question(
+        find_application=partial(_find_application, reading, observed),
+        observed=observed,
+        suspected=suspected_kinds(reading.faults),
+        hinted=[site.host for cause in reading.assessment.faults for site in cause.sites if not site.peer],
+        within_s=within_s,
+    )
     try:
-        investigation = investigate(
-            reading.material.inputs, partial(_find_application, reading, observed), on_progress
-        )
+        investigation = investigate(site, question, on_progress)
     except (HostError, NoReplicaError) as error:
         return _not_attempted(f"No replica was built: {_first_line(error)}.")
     except HarnessError as error:
         return _failed(_first_line(error))
-    return _with_next_step(reading, investigation, _report(investigation, observed))
+    return _with_next_step(reading, investigation, _report(investigation))
 
 
 def _with_next_step(reading: Reading, investigation: Investigation, report: ReplicaReport) -> Replication:
     """Direct the user elsewhere if the replica is healthy and no cause is known."""
     has_cause = any(cause.kind.level is Level.CAUSE for cause in reading.assessment.faults)
     if report.status is ReplicaStatus.HEALTHY and not has_cause:
-        absent = _absent_nodes(investigation)
+        absent = absent_nodes(investigation)
         action = _CHECK_ABSENT.format(absent) if absent else _CHECK_SWITCHES
         report = replace(report, text=f"{report.text} {action if absent else _LOOK_ELSEWHERE}")
         if omissions := investigation.omissions:
@@ -182,10 +216,6 @@ def _with_next_step(reading: Reading, investigation: Investigation, report: Repl
         is_vague = not reading.faults or reading.faults[0].key == "link-down"
         return Replication(report=report, investigation=investigation, action=action if is_vague else "")
     return Replication(report=report, investigation=investigation)
-
-
-def _absent_nodes(investigation: Investigation) -> str:
-    return join_names(investigation.replica.application.stand_ins.values())
 
 
 def _not_attempted(text: str) -> Replication:
@@ -209,6 +239,8 @@ def _needs_cluster(reading: Reading, observed: Symptom) -> bool:
 
 def _has_cluster_fault(reading: Reading, observed: Symptom) -> bool:
     is_ongoing = any(incident.ongoing for incident in reading.facts.timeline.current)
+    if observed.is_stalled or observed.lacks_device:
+        return True
     return bool(observed.stopped) or (observed.has_cluster_fault and not observed.is_past) or is_ongoing
 
 
@@ -237,28 +269,18 @@ def _first_line(error: HarnessError) -> str:
     )
 
 
-def _report(investigation: Investigation, observed: Symptom) -> ReplicaReport:
-    replica, findings = investigation.replica, investigation.findings
-    has_daemon = replica.daemon is not None
-    shows_fault = findings.daemon_fails if has_daemon else bool(findings.lost)
-    workload = f"the installed {replica.application.name}" if has_daemon else "probes"
-    restored = (name for name in replica.hosts if name not in replica.application.stand_ins.values())
-    built = f"The state of {join_names(restored)} was restored in a lab that ran {workload}"
-    absent = _absent_nodes(investigation)
-    built += f", with default settings in place of the unknown state of {absent}." if absent else "."
-    built += " Generic switches replaced the real ones, so no switch configuration was tested."
+def _report(investigation: Investigation) -> ReplicaReport:
+    findings = investigation.findings
+    status, result = compare(investigation)
+    text = f"{describe_parts(investigation)} {result}"
     if investigation.is_interrupted:
         status = ReplicaStatus.INTERRUPTED
-        built, result = "The experiments were interrupted.", "Their findings are incomplete and unconfirmed."
-    elif not findings.is_faulty:
-        status, result = ReplicaStatus.HEALTHY, "The restored state does not explain the fault."
-    elif shows_fault and (replica.application.cluster is None or matches_cluster(observed, investigation)):
-        status = ReplicaStatus.REPRODUCED
-        result = "It shows the observed fault." if has_daemon else "It loses the traffic."
-        result += "" if findings.heals else " No reset of settings healed it."
-    else:
-        status, result = ReplicaStatus.DIFFERENT, "It shows a fault, but not the observed one."
-    is_known = findings.is_faulty or not investigation.is_interrupted
+        text = "The experiments were interrupted. Their findings are incomplete and unconfirmed."
+    elif investigation.is_out_of_time:
+        if not (findings.daemon_fails or investigation.injections.matches):
+            status, text = ReplicaStatus.OUT_OF_TIME, describe_parts(investigation)
+        text = f"{text} {_OUT_OF_TIME}"
+    is_known = findings.is_faulty or status not in {ReplicaStatus.INTERRUPTED, ReplicaStatus.OUT_OF_TIME}
     causes = (
         ReplicaCause(
             host=cause.host,
@@ -272,10 +294,11 @@ def _report(investigation: Investigation, observed: Symptom) -> ReplicaReport:
     )
     return ReplicaReport(
         status=status,
-        text=f"{built} {result}",
+        text=text,
         state=replace_unprintable(describe_replica(investigation)) if is_known else "",
         backend=investigation.backend,
         causes=tuple(causes),
+        hypotheses=tuple(list_matches(investigation)),
     )
 
 
@@ -286,6 +309,7 @@ def _causes(investigation: Investigation, *, is_reproduced: bool) -> Iterator[Ca
         effect += " by blocking IGMP or MLD"
     for suspect in findings.causes:
         text = replace_unprintable(suspect.text)
+        is_switch = suspect.state_class is StateClass.SWITCH
         others = " and the other causes" if len(findings.causes) > 1 else ""
         outcome = "is healthy" if findings.heals else "loses fewer probes"
         setting = ResetSetting(
@@ -312,13 +336,14 @@ def _causes(investigation: Investigation, *, is_reproduced: bool) -> Iterator[Ca
             supports=(evidence,),
             against=(),
             doubtful=not is_reproduced,
-            sites=(FaultSite(host=suspect.host),),
+            sites=(FaultSite(switch=suspect.host) if is_switch else FaultSite(host=suspect.host),),
         )
 
 
-def _superseded(cause: Cause) -> Cause:
+def _superseded(cause: Cause, *, has_switches: bool) -> Cause:
     """Rank an inferred cause below the experiment, unless it concerns a part that a replica does not have."""
-    if not cause.kind.fault or cause.key.startswith("pacemaker") or any(site.switch for site in cause.sites):
+    is_untested = not has_switches and any(site.switch for site in cause.sites)
+    if not cause.kind.fault or cause.key.startswith("pacemaker") or is_untested:
         return cause
     if cause.kind.level is Level.CAUSE:
         return replace(cause, doubtful=True)

@@ -148,6 +148,8 @@ def _read_corosync(files: _Files, member: Member) -> None:
         _remove_version_2_settings(lines, root)
     for section, values in added.items():
         lines += [f"{section} {{", *(f"  {key}: {value}" for key, value in values.items()), "}"]
+    if "quorum.device.model" in settings:  # The certificates of the device are not collected.
+        lines += ["quorum {", "  device {", "    net {", "      tls: off", "    }", "  }", "}"]
     document, hosts = "\n".join(lines) + "\n", files.documents.get(HOSTS, "")
     unknown = [name for name in link_names(document) if not resolve_name(hosts, name)]
     # Without a node list or its addresses, corosync would fail for a reason that the host does not have.
@@ -169,22 +171,30 @@ def _allowed_corosync_lines(files: _Files, member: Member, text: str) -> list[st
         if has_trait(name, HEADER, Trait.OMITTED) or has_trait(*split_key(name), Trait.OMITTED):
             continue
         if is_allowed and HIDDEN not in line.partition("#")[0]:
-            kept[number - 1] = line
+            kept[number - 1] = "" if name == "quorum.device.net.tls" else line
             depth += ("{" in line) - (line.strip() == "}")
-        elif name == "quorum.device" and "{" in line:
-            files.note(
-                member,
-                "the replica has no quorum device, so the device's votes are missing",
-                number,
-                effect="none",
-            )
-        elif not name.startswith("quorum.device") and (line.strip() != "}" or name == "}"):
+        elif name == "quorum.device.heuristics" and "{" in line:
+            files.note(member, "the replica does not run the heuristics of the quorum device", number)
+        elif not name.startswith("quorum.device.heuristics") and (line.strip() != "}" or name == "}"):
             files.note(member, "the line is not a known network or quorum setting of corosync", number)
     if depth:
         files.note(
             member, "a section is not closed, so corosync would reject the file; the replica closes it"
         )
     return kept + ["}"] * depth
+
+
+def without_device(host: HostState) -> HostState:
+    """Return a host whose corosync.conf has no quorum device."""
+    text = host.documents.get(COROSYNC, "")
+    numbers = {number for number, name, _ in classify_lines(text) if name.startswith("quorum.device")}
+    if not numbers:
+        return host
+    lines = ("" if number in numbers else line for number, line in enumerate(text.split("\n"), 1))
+    reason = "the replica has no quorum device, so the device's votes are missing"
+    note = AssumptionCode.REPLICA_STAND_IN.assumption(file="replica", reason=reason)
+    documents = {**host.documents, COROSYNC: "\n".join(lines)}
+    return replace(host, documents=documents, assumptions=(*host.assumptions, note))
 
 
 def _remove_version_2_settings(lines: list[str], root: sections.Section) -> None:

@@ -10,13 +10,15 @@ from ipaddress import IPv4Address, IPv6Address
 from multicast_harness._internal.ingest.bundles.model import Inputs, Member
 from multicast_harness._internal.site.linux_commands import LinuxCommand, check_command
 from multicast_harness._internal.workflows.replica.kernel_state.comparison import Comparison, Host
+from multicast_harness._internal.workflows.replica.kernel_state.daemon_files import without_device
 from multicast_harness._internal.workflows.replica.kernel_state.documents import (
     document_suspects,
     read_documents,
     share_unknown_keys,
 )
 from multicast_harness._internal.workflows.replica.kernel_state.entries import read_entries
-from multicast_harness._internal.workflows.replica.kernel_state.link_listing import read_links
+from multicast_harness._internal.workflows.replica.kernel_state.guests import Listed, find_guests
+from multicast_harness._internal.workflows.replica.kernel_state.link_listing import Link, read_links
 from multicast_harness._internal.workflows.replica.kernel_state.links import (
     activation_steps,
     creation_steps,
@@ -55,24 +57,32 @@ class RecordedHost:
 class Snapshots:
     """The parsed snapshots of some hosts.
 
+    ``has_lacp`` and ``has_device`` specify whether the replica has port-channels and a quorum server.
     Raises InputFileError if the interfaces or the addresses of a host are missing or corrupt.
     """
 
-    def __init__(self, inputs: Inputs) -> None:
+    def __init__(self, inputs: Inputs, *, has_lacp: bool = False, has_device: bool = False) -> None:
         self._hosts: list[Host] = []
         self._files: list[list[Member]] = []
-        states = []
+        states, recordings = [], []
         for snapshot in inputs.snapshots:
             listings = [each for each in (*inputs.members, *inputs.kernel_state) if each.snapshot == snapshot]
             recording = Recording(snapshot.name, listings, snapshot.absent)
-            host = _read_host(snapshot.host, recording)
+            recordings.append(Listed(snapshot.host, recording, read_links(recording)))
+        cables = find_guests(recordings)
+        for name, recording, links in recordings:
+            own = {adapter: end for (owner, adapter), end in cables.items() if owner == name}
+            host = _read_host(name, recording, select_links(recording, links, own, has_lacp=has_lacp))
             for gap in inputs.unread:
-                if gap.host == snapshot.host and _FIREWALL_COMMAND.match(gap.command):
+                if gap.host == name and _FIREWALL_COMMAND.match(gap.command):
                     recording.note(Row((), gap.name, 0), f"the replica lacks firewall rules: {gap.reason}")
-            files = [member for member in inputs.members if member.host == snapshot.host]
+            files = [member for member in inputs.members if member.host == name]
             self._hosts.append(host)
             self._files.append(files)
-            states.append(_state(host, recording, read_documents(snapshot.host, files)))
+            documents = read_documents(name, files)
+            states.append(
+                _state(host, recording, documents if has_device else without_device(documents), own)
+            )
         self.states = share_unknown_keys(states)
 
     def compare(self, addresses: _Addresses, model: str = "") -> tuple[RecordedHost, ...]:
@@ -93,7 +103,7 @@ class Snapshots:
             allowed = (each for each in suspects if not _rejection(each.reset.commands + each.reset.undo))
             recorded.append(RecordedHost(_without_dad(state, host), tuple(allowed)))
         for name, host in zip(absent, stand_ins, strict=True):
-            state = _state(host, Recording(name, ()), stand_in_files(self.states[names.index(model)]))
+            state = _state(host, Recording(name, ()), stand_in_files(self.states[names.index(model)]), {})
             recorded.append(RecordedHost(_without_dad(replace(state, name=name), host), ()))
         return tuple(recorded)
 
@@ -105,8 +115,7 @@ def _without_dad(state: HostState, host: Host) -> HostState:
     return replace(state, steps=(*(step for step in steps if not _rejection([step.command])), *state.steps))
 
 
-def _read_host(name: str, recording: Recording) -> Host:
-    links = select_links(recording, read_links(recording))
+def _read_host(name: str, recording: Recording, links: dict[str, Link]) -> Host:
     options = [option for link in links.values() for option in link_options(link, links)]
     sysctls = read_sysctls(recording, links)
     routing, entries = read_routing(recording, links), read_entries(recording, links)
@@ -139,7 +148,9 @@ def _read_host(name: str, recording: Recording) -> Host:
     )
 
 
-def _state(host: Host, recording: Recording, documents: HostState) -> HostState:
+def _state(
+    host: Host, recording: Recording, documents: HostState, cables: Mapping[str, tuple[str, str]]
+) -> HostState:
     """Combine the network state with the firewall and the files, and omit the forbidden commands."""
     steps = []
     for step in (*host.steps, *documents.steps):
@@ -157,6 +168,11 @@ def _state(host: Host, recording: Recording, documents: HostState) -> HostState:
             lower=tuple(lower.name for lower in lower_links(link, host.links)),
             addresses=tuple(address.value for address in link.routable),
             has_carrier=not link.is_up or "LOWER_UP" in link.flags,
+            vlan=int(link.data["id"])
+            if link.kind == "vlan" and link.data.get("id", "").isdecimal()
+            else None,
+            peer=link.parent if link.kind == "veth" else "",
+            cable=cables.get(link.name),
         )
         for link in host.links.values()
         if link.name != "lo"
@@ -165,6 +181,7 @@ def _state(host: Host, recording: Recording, documents: HostState) -> HostState:
         name=host.name,
         interfaces=tuple(interfaces),
         gateways=tuple(dict.fromkeys(gateway for route in host.routing.routes for gateway in route.gateways)),
+        destinations=tuple(dict.fromkeys(route.destination for route in host.routing.routes)),
         steps=tuple(steps),
         documents=documents.documents,
         listings=documents.listings,

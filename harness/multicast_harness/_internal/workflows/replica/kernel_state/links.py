@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from ipaddress import IPv6Address
 from itertools import groupby
 
@@ -26,7 +26,7 @@ LOOPBACK_MTU = 65536
 MASTER_KINDS = frozenset({"bond", "bridge", "vrf"})
 CREATION_OPTIONS = {
     "bond": defaults("""mode= miimon downdelay xmit_hash_policy=layer2 fail_over_mac=none resend_igmp=1
-        num_grat_arp=1 lp_interval=1 packets_per_slave=1 tlb_dynamic_lb=1 use_carrier=1"""),
+        num_grat_arp=1 lp_interval=1 packets_per_slave=1 tlb_dynamic_lb=1 use_carrier=1 lacp_rate=slow"""),
     "bridge": defaults("vlan_default_pvid=1"),
     "dummy": {},
     "ipvlan": defaults("mode="),
@@ -76,8 +76,15 @@ _KNOWN_ADDRESS_KEYS = re.compile(
 )
 
 
-def select_links(recording: Recording, links: Links) -> dict[str, Link]:
-    """Return the interfaces of the replica, with stand-ins for the kinds that it cannot create."""
+def select_links(
+    recording: Recording, links: Links, guest_ports: Collection[str] = (), *, has_lacp: bool = False
+) -> dict[str, Link]:
+    """Return the interfaces of the replica, with stand-ins for the kinds that it cannot create.
+
+    The interfaces of guests are left out, except those that connect the ``guest_ports`` to a bridge. Bonds run
+    LACP only if the replica ``has_lacp`` on its switches.
+    """
+    needed = _guest_paths(links, guest_ports)
     parents = {link.parent for link in links.values() if link.kind != "veth"}
     selected = {}
     for name, link in links.items():
@@ -86,15 +93,29 @@ def select_links(recording: Recording, links: Links) -> dict[str, Link]:
             not link.kind and (link.mac or name == "lo")
         )
         is_port = link.master in links and links[link.master].kind in MASTER_KINDS
-        if link.routable or name in parents or ((is_supported or is_port) and not _is_guest(link, links)):
+        is_own = (is_supported or is_port) and not _is_guest(link, links)
+        if link.routable or name in parents or name in needed or is_own:
             selected[name] = link
     for link in selected.values():
-        _replace_unsupported(recording, link, selected)
+        if link.name in guest_ports:
+            link.kind, link.parent, link.data = "", "", {}
+        elif not (has_lacp and link.data.get("mode") == "802.3ad"):
+            _replace_unsupported(recording, link, selected)
     for link in selected.values():
         if link.master not in selected or selected[link.master].kind not in MASTER_KINDS:
             link.master, link.port, link.vlans = "", {}, link.vlans if link.kind == "bridge" else None
         _note_omissions(recording, link)
     return selected
+
+
+def _guest_paths(links: Links, guest_ports: Collection[str]) -> set[str]:
+    """Return the guests' ports, and the firewall bridges and veth pairs through which they are connected."""
+    needed = set(guest_ports)
+    bridges = {links[name].master for name in guest_ports}
+    for link in links.values():
+        if link.master in bridges and link.kind == "veth" and link.parent in links:
+            needed |= {link.name, link.parent} if GUEST_INTERFACE.fullmatch(link.master) else set()
+    return needed | bridges
 
 
 def _is_guest(link: Link, links: Links) -> bool:

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
-from ipaddress import IPv4Address, IPv4Interface, IPv6Address, IPv6Interface
+from ipaddress import IPv4Address, IPv4Interface, IPv4Network, IPv6Address, IPv6Interface, IPv6Network
 
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.netns.replica.paths import Path
 from multicast_harness._internal.site.firewall import RuleLine
 from multicast_harness._internal.site.linux_commands import LinuxCommand
+from multicast_harness._internal.workflows.fix.model import CandidateChange
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -39,6 +40,11 @@ class Interface:
     addresses: tuple[IPv4Interface | IPv6Interface, ...] = ()
     has_carrier: bool = True
     """False if an adapter was up but had no link. The carrier of an adapter that was down is unknown."""
+    vlan: int | None = None
+    peer: str = ""
+    """The other end of a veth pair."""
+    cable: tuple[str, str] | None = None
+    """The host and the adapter at the other end, if the adapter connects a guest to its hypervisor."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -71,9 +77,15 @@ class Change:
     undo: tuple[LinuxCommand, ...] = ()
     edits: tuple[Edit, ...] = ()
     connects: tuple[str, ...] = ()
+    on_switch: CandidateChange | None = None
+    """The edit of the imported scenario, if the device is a switch instead of a host."""
     instruction: str = ""
     lasting: LastingChange | None = None
     """The change that survives a reboot, if ``commands`` affect only the running host."""
+
+
+HostChange = tuple[str, Change]
+"""The name of a device, and a change to it."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -88,6 +100,8 @@ class HostState:
     name: str
     interfaces: tuple[Interface, ...] = ()
     gateways: tuple[IPv4Address | IPv6Address, ...] = ()
+    destinations: tuple[IPv4Network | IPv6Network, ...] = ()
+    """The destinations of the routes in all tables."""
     steps: tuple[Step, ...] = ()
     documents: Mapping[str, str] = field(default_factory=dict)
     assumptions: tuple[Assumption, ...] = ()
@@ -132,6 +146,7 @@ class StateClass(StrEnum):
     QUEUE = "queueing discipline"
     IPSEC = "IPsec policy"
     FILE = "file"
+    SWITCH = "switch"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -12,6 +12,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from ipaddress import IPv4Address, IPv6Address, ip_interface, ip_network
 
+from multicast_harness._internal.site.linux_commands import command
 from multicast_harness._internal.workflows.replica.kernel_state.comparison import Host
 from multicast_harness._internal.workflows.replica.kernel_state.daemon_files import AUTHKEY, COROSYNC, HOSTS
 from multicast_harness._internal.workflows.replica.kernel_state.link_listing import Address, Link
@@ -22,7 +23,7 @@ from multicast_harness._internal.workflows.replica.kernel_state.links import (
     stack,
 )
 from multicast_harness._internal.workflows.replica.kernel_state.listings import Row
-from multicast_harness._internal.workflows.replica.kernel_state.model import HostState
+from multicast_harness._internal.workflows.replica.kernel_state.model import HostState, Interface, Step
 from multicast_harness._internal.workflows.replica.kernel_state.routing import Route, Routing, routing_steps
 
 _Addresses = Sequence[IPv4Address | IPv6Address]
@@ -65,6 +66,27 @@ def stand_in_host(name: str, model: Host, addresses: Mapping[str, _Addresses]) -
         entries=(),
         steps=[*creation_steps(by_name), *activation_steps(by_name), *routing_steps(routing)],
         expected=addresses[name],
+    )
+
+
+def stand_in_server(name: str, address: IPv4Address | IPv6Address, nodes: Sequence[HostState]) -> HostState:
+    """Return a quorum server that has one adapter. It has a default route unless it shares a node's subnet."""
+    subnets = []
+    for node in nodes:
+        subnets += (own.network for interface in node.interfaces for own in interface.addresses)
+    shared = next((subnet for subnet in subnets if address in subnet), None)
+    value = ip_interface((address, _USUAL_PREFIX[address.version] if shared is None else shared.prefixlen))
+    commands = [
+        command("ip", "link", "set", "dev", "eth0", "up"),
+        command("ip", "address", "add", value, "dev", "eth0", *["nodad"] * (address.version == 6)),
+    ]
+    gateways = () if shared else (next(other for other in value.network.hosts() if other != address),)
+    commands += (command("ip", "route", "add", "default", "via", gateway) for gateway in gateways)
+    return HostState(
+        name=name,
+        interfaces=(Interface(name="eth0", addresses=(value,)),),
+        gateways=gateways,
+        steps=tuple(Step(command=each) for each in commands),
     )
 
 

@@ -1,8 +1,8 @@
-"""A replica of recorded hosts, and the kinds of trial that can be run on it."""
+"""The short trials on a replica, which send probes or run keepalived."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from ipaddress import ip_network
@@ -12,27 +12,22 @@ from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.engine.netns.hosts.commands import find_tool
 from multicast_harness._internal.engine.netns.replica.paths import Path
 from multicast_harness._internal.engine.netns.replica.trial import Observation, Stage, Trial, TrialHost
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.linux_commands import LinuxCommand, command
-from multicast_harness._internal.workflows.replica.application import Application
+from multicast_harness._internal.site.linux_commands import LinuxCommand
 from multicast_harness._internal.workflows.replica.kernel_state.documents import drop_rejected
-from multicast_harness._internal.workflows.replica.kernel_state.model import Change, HostState, Step
-from multicast_harness._internal.workflows.replica.wiring import (
-    MEMBERSHIP_S,
-    Wiring,
-    querier_commands,
+from multicast_harness._internal.workflows.replica.kernel_state.model import (
+    Change,
+    HostChange,
+    HostState,
+    Step,
 )
+from multicast_harness._internal.workflows.replica.side_effects import lookups, other_paths, side_effects
+from multicast_harness._internal.workflows.replica.site_replica import SiteReplica
 
-HostChange = tuple[str, Change]
 RunTrial = Callable[[Trial], Sequence[Observation]]
-
-_INHERITED = ("net.ipv4.ip_forward", "net.ipv4.conf.all.rp_filter", "net.ipv4.conf.default.rp_filter")
-_KERNEL_DEFAULTS = Step(command=command("sysctl", "-w", *(f"{key}=0" for key in _INHERITED)))
-"""Resets the settings that a new namespace inherits from this machine, and that distributions change."""
 _PROBE_S = 1.8
 """Long enough for enough probes after one repeated ARP request."""
 _START_S = 5.0
-"""The time that a daemon needs to start and to bring up its links."""
+"""The time that keepalived needs to start."""
 _RECOVERY_S = 50.0
 """The time after which the kernel has revalidated a wrong neighbour entry that a fault left behind."""
 _UNSOLICITED_REPORTS_S = 1.2
@@ -40,32 +35,22 @@ _UNSOLICITED_REPORTS_S = 1.2
 _MAX_RESTORE_ROUNDS = 12
 
 
-class Replica:
-    """Recorded hosts on plain switches. Every trial restores them from scratch, with some changes."""
+class Trials:
+    """Every trial builds the replica's network and restores its hosts from scratch, with some changes."""
 
-    def __init__(
-        self, run: RunTrial, hosts: Iterable[HostState], wiring: Wiring, application: Application
-    ) -> None:
-        self.hosts = {host.name: replace(host, steps=(_KERNEL_DEFAULTS, *host.steps)) for host in hosts}
-        self.wiring = wiring
-        self.application = application
-        self.queriers: Mapping[str, Address] = {}
-        """The switches that snoop, with their querier addresses."""
+    def __init__(self, run: RunTrial, replica: SiteReplica) -> None:
+        self.replica = replica
+        self.hosts = replica.hosts
+        self.application = replica.application
         self.first_sender = ""
         """The host that sends before its peers, with empty tables. Otherwise, all hosts start together."""
         self.other_first_senders: Sequence[str] = ()
         """Further hosts that ``lost`` tries as the first sender."""
         self._run = run
         self._results: dict[object, Observation] = {}
-        check = application.daemon
-        self.daemon = check if check is not None and find_tool(check.argv[0]) else None
-        """The check for the application's daemon, or None if no daemon can run."""
-        self.why_no_daemon = "is not installed on this machine"
-
-    def use_only_probes(self, reason: str) -> None:
-        """Stop running the daemon. ``reason`` completes a sentence that starts with the daemon's name."""
-        if self.daemon is not None:
-            self.daemon, self.why_no_daemon = None, reason
+        check = self.application.keepalived
+        self.keepalived = check if check is not None and find_tool(check.argv[0]) else None
+        """The check for keepalived, or None if keepalived does not run."""
 
     def restore(self) -> None:
         """Remove the state that the lab rejects from the hosts, and record it in their assumptions."""
@@ -84,8 +69,8 @@ class Replica:
     def lost(
         self, changes: Sequence[HostChange], paths: Sequence[Path], hosts: Collection[str] = ()
     ) -> frozenset[Path]:
-        """Return the paths that fail after some changes. ``hosts`` limits the replica to these hosts."""
-        hosts = hosts or self.hosts
+        """Return the paths that fail after some changes. ``hosts`` limits the nodes that are restored."""
+        hosts = {*hosts, *self.replica.helpers} if hosts else self.hosts
         others = (first for first in self.other_first_senders if first in hosts)
         lost = self._probe_trial(changes, paths, hosts).lost
         return lost.union(*(self._probe_trial(changes, paths, hosts, first).lost for first in others))
@@ -94,20 +79,25 @@ class Replica:
         """Return the paths that fail after some changes if a host sends first."""
         return self._probe_trial(changes, self.application.paths, self.hosts, first_sender).lost
 
-    def start_daemon(self, changes: Sequence[HostChange]) -> Observation:
-        """Make some changes, and then start the daemon."""
-        return self._trial(changes, self.hosts, [Stage(commands=_commands(changes), limit_s=self.settle_s)])
+    def start_keepalived(self, changes: Sequence[HostChange]) -> Observation:
+        """Make some changes, and then start keepalived."""
+        return self._trial(changes, self.hosts, [Stage(commands=_commands(changes), limit_s=self._settle_s)])
 
     def apply_while_broken(self, changes: Sequence[HostChange], paths: Sequence[Path]) -> Observation:
         """Let the fault take effect, and only then run the commands, as the user will.
 
-        Without a daemon, the paths are probed instead.
+        Without keepalived, the paths are probed instead.
         """
-        if self.daemon is None:
+        if self.keepalived is None:
             stages = [Stage(limit_s=_PROBE_S), Stage(commands=_commands(changes), limit_s=_RECOVERY_S)]
             return self._trial(changes, self.hosts, stages, paths)
-        recovery = Stage(commands=_commands(changes), limit_s=_RECOVERY_S + self.daemon.stable_s)
-        return self._trial(changes, self.hosts, [Stage(limit_s=self.settle_s), recovery])
+        recovery = Stage(commands=_commands(changes), limit_s=_RECOVERY_S + self.keepalived.stable_s)
+        return self._trial(changes, self.hosts, [Stage(limit_s=self._settle_s), recovery])
+
+    def side_effects(self, changes: Sequence[HostChange]) -> list[str]:
+        """Describe the other traffic that works without some changes, but not with them."""
+        paths = other_paths(self.hosts, self.application)
+        return list(side_effects(*(self._probe_trial(tried, paths, self.hosts) for tried in ((), changes))))
 
     def apply_and_undo(self, changes: Sequence[HostChange], paths: Sequence[Path]) -> Observation:
         """Run the commands of some changes and then their undo commands, and probe the paths."""
@@ -115,28 +105,16 @@ class Replica:
         stages = [Stage(commands=_commands(changes)), Stage(commands=undo, limit_s=_PROBE_S)]
         return self._trial((), self.hosts, stages, paths)
 
-    def trial_host(self, name: str, changes: Sequence[HostChange] = ()) -> TrialHost:
-        """Return a host with the parts of some changes that apply before it is restored."""
-        own = [change for host, change in changes if host == name]
-        state = self.hosts[name].edited(edit for change in own for edit in change.edits)
-        connected = {adapter for change in own for adapter in change.connects}
-        adapters = tuple(
-            replace(adapter, has_carrier=True) if adapter.name in connected else adapter
-            for adapter in self.wiring.adapters[name]
-        )
-        files = state.files if name in self.application.daemon_hosts else {}
-        return TrialHost(name=name, adapters=adapters, commands=state.commands, files=files)
-
     @property
-    def settle_s(self) -> float:
-        """The time for a daemon to start, to form its membership once more, and to show that it is stable."""
-        assert self.application.daemon is not None
-        return _START_S + 2 * self.application.daemon.stable_s
+    def _settle_s(self) -> float:
+        """The time for keepalived to start, to elect its master once more, and to show that it is stable."""
+        assert self.keepalived is not None
+        return _START_S + 2 * self.keepalived.stable_s
 
     def _probe_trial(
         self, changes: Sequence[HostChange], paths: Sequence[Path], hosts: Collection[str], first: str = ""
     ) -> Observation:
-        changes = [(host, change) for host, change in changes if host in hosts]
+        changes = [(host, change) for host, change in changes if host in hosts or change.on_switch]
         stage = Stage(commands=_commands(changes), limit_s=_PROBE_S)
         return self._trial(changes, hosts, [stage], paths, first)
 
@@ -148,32 +126,47 @@ class Replica:
         paths: Sequence[Path] | None = None,
         first: str = "",
     ) -> Observation:
-        """Run a trial, unless its result is known. The trial runs the daemon if ``paths`` is None."""
-        before = frozenset(entry for entry in changes if entry[1].edits or entry[1].connects)
+        """Run a trial, unless its result is known. The trial runs keepalived if ``paths`` is None."""
+        before = frozenset(
+            entry for entry in changes if entry[1].edits or entry[1].connects or entry[1].on_switch
+        )
         first = first or (self.first_sender if self.first_sender in names else "")
-        start = before, frozenset(names), paths and tuple(paths), bool(self.queriers), first
+        start = (
+            before,
+            frozenset(names),
+            None if paths is None else tuple(paths),
+            bool(self.replica.queriers),
+            first,
+        )
         if (start, repr(stages)) not in self._results:
-            hosts = [self.trial_host(name, changes) for name in self.hosts if name in names]
+            probed = self.application.paths if paths is None else tuple(paths)
+            expiry_s = self.replica.expiry_s if any(path.destination.is_multicast for path in probed) else 0.0
             trial = Trial(
-                hosts=(*hosts, *filter(None, [self.wiring.router])),
+                plan=self.replica.bare_plan(changes),
+                hosts=tuple(self._trial_host(name, changes) for name in self.hosts if name in names),
                 stages=tuple(stages),
-                paths=self.application.paths if paths is None else tuple(paths),
+                paths=probed,
                 first_sender=first,
-                daemon=self.daemon if paths is None else None,
-                switch_commands=tuple(querier_commands(self.queriers)),
-                warm_up_s=_UNSOLICITED_REPORTS_S + MEMBERSHIP_S if self.queriers else 0.0,
+                daemon=self.keepalived if paths is None else None,
+                warm_up_s=expiry_s and expiry_s + _UNSOLICITED_REPORTS_S,
             )
-            # Starting the daemons is expensive, so the result of each earlier stage is cached too.
+            # Starting keepalived is expensive, so the result of each earlier stage is cached too.
             prefixes = (stages[:end] for end, stage in enumerate(stages, start=1) if stage.limit_s)
             for prefix, observation in zip(prefixes, self._run(trial), strict=True):
                 self._results.setdefault((start, repr(prefix)), observation)
         return self._results[start, repr(stages)]
 
+    def _trial_host(self, name: str, changes: Sequence[HostChange]) -> TrialHost:
+        state = self.replica.host(name, changes)
+        addresses = lookups(state, self.application)
+        return TrialHost(name=name, commands=state.commands, files=state.files, lookups=addresses)
+
 
 def _commands(changes: Iterable[HostChange]) -> dict[str, list[LinuxCommand]]:
     commands: dict[str, list[LinuxCommand]] = {}
     for host, change in changes:
-        commands.setdefault(host, []).extend(change.commands)
+        if change.commands:
+            commands.setdefault(host, []).extend(change.commands)
     return commands
 
 

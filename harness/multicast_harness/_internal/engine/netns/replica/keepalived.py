@@ -1,9 +1,8 @@
-"""Run the installed daemon on every host of a trial, with private files, and follow its log."""
+"""Run the installed keepalived on every host of a trial, with private files, and follow its log."""
 
 from __future__ import annotations
 
 import os
-import resource
 import signal
 import socket
 import subprocess
@@ -15,7 +14,7 @@ from pathlib import Path
 from multicast_harness._internal.engine.netns.linux.namespaces import setns
 from multicast_harness._internal.engine.netns.linux.tools import PATH
 from multicast_harness._internal.engine.netns.persistent.mounts import OWN_FILES, PrivateMounts
-from multicast_harness._internal.engine.netns.replica.daemon_logs import DaemonCheck, DaemonState
+from multicast_harness._internal.engine.netns.replica.vrrp_states import DaemonState, KeepalivedCheck
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.sockets import system_calls as kernel
 from multicast_harness._internal.net.sockets.loop import Loop
@@ -23,9 +22,7 @@ from multicast_harness._internal.net.sockets.loop import Loop
 _PRIVATE = ("/run", "/dev/shm")  # noqa: S108  replaced by private mounts
 _RESOLVER = {"/etc/nsswitch.conf": "passwd: files\ngroup: files\nhosts: files\n"}
 """A replica has no name server, and a query would only time out."""
-_CAP_SYS_RESOURCE = 24
 _CHECK_INTERVAL_S = 0.5
-_TIMER_SLACK_NS = 2_000_000
 _READ_SIZE = 1 << 16
 
 
@@ -34,7 +31,7 @@ class Daemons:
 
     def __init__(
         self,
-        check: DaemonCheck,
+        check: KeepalivedCheck,
         files: Mapping[str, Mapping[str, str]],
         namespaces: Mapping[str, int],
         loop: Loop,
@@ -103,13 +100,6 @@ class Daemons:
             mounts.add_directory(Path(folder))
         for path, text in {**_RESOLVER, **self._files[host]}.items():
             mounts.add_file(Path(path), text.encode())
-        # A daemon that computes without a pause must not starve the lab. The slack keeps libqb from polling
-        # for the fraction of a millisecond that remains of each timeout.
-        os.sched_setscheduler(0, os.SCHED_BATCH, os.sched_param(0))
-        Path("/proc/self/timerslack_ns").write_text(str(_TIMER_SLACK_NS), encoding="ascii")
-        # Without these limits, corosync locks all of its memory.
-        resource.setrlimit(resource.RLIMIT_MEMLOCK, (0, 0))
-        kernel.drop_capabilities((_CAP_SYS_RESOURCE,))
         kernel.set_parent_death_signal(signal.SIGKILL)
 
     def _read(self, host: str, descriptor: int) -> None:

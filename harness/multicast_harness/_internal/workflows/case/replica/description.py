@@ -1,0 +1,110 @@
+"""Describe the state of a replica, and how it compares with the evidence."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+
+from multicast_harness._internal.analysis.verdicts.phrases import listed
+from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.engine.netns.replica.paths import Path
+from multicast_harness._internal.engine.netns.replica.trial import Observation
+from multicast_harness._internal.reporting.case import ReplicaStatus
+from multicast_harness._internal.workflows.replica.cluster_runs import FaultRun
+from multicast_harness._internal.workflows.replica.daemons import Keepalived
+from multicast_harness._internal.workflows.replica.investigation import Investigation
+
+
+def describe_replica(investigation: Investigation) -> str:
+    """Describe the state of the unchanged replica in one or more clauses."""
+    findings, daemon = investigation.findings, investigation.daemon
+    clauses = []
+    if investigation.fault is not None:
+        clauses.append(describe_run(investigation.fault))
+    elif isinstance(daemon, Keepalived) and daemon.recorded is not None:
+        clauses += _vrrp_roles(daemon.recorded)
+    if findings.lost and not findings.daemon_fails:
+        clauses.append(_describe_loss(findings.lost))
+    return "; ".join(filter(None, clauses)) or "all probes arrive"
+
+
+def describe_run(run: FaultRun) -> str:
+    """Describe the state of a cluster at the end of a run."""
+    symptom = run.health.symptom
+    is_split = any(view.is_degraded(symptom.size) for view in symptom.views.values())
+    return replace(symptom, links={} if is_split else symptom.links, directions={}).describe()
+
+
+def describe_parts(investigation: Investigation) -> str:
+    """Return the sentences that state which parts of the site the replica has."""
+    replica = investigation.replica
+    application, imported = replica.application, replica.network.imported
+    workload = "probes" if application.cluster is None else "the built-in cluster node"
+    if investigation.runs_real_daemon:
+        workload = f"the installed {application.name}"
+    restored = (name for name in replica.hosts if name not in replica.stand_ins)
+    text = f"The state of {join_names(restored)} was restored in a lab that ran {workload}"
+    absent = absent_nodes(investigation)
+    text += f", with default settings in place of the unknown state of {absent}." if absent else "."
+    if imported is None:
+        return f"{text} Generic switches replaced the real ones, so no switch configuration was tested."
+    return (
+        f"{text} The lab also had the imported configuration of {join_names(imported.network['switches'])}."
+    )
+
+
+def absent_nodes(investigation: Investigation) -> str:
+    """Name the nodes that have stand-ins, or return an empty string."""
+    return join_names(investigation.replica.application.stand_ins.values())
+
+
+def compare(investigation: Investigation) -> tuple[ReplicaStatus, str]:
+    """Return the status of a finished investigation, and the sentences that explain it."""
+    findings, run = investigation.findings, investigation.fault
+    if investigation.injections.matches:
+        return ReplicaStatus.INJECTED, (
+            "The restored state does not explain the fault, but an injected fault reproduces the evidence. "
+            "That fault was not found in the input, so it is a hypothesis."
+        )
+    if not findings.is_faulty:
+        tried = len(investigation.injections.tried)
+        others = f", and none of {tried} injected faults matches the evidence" if tried else ""
+        return ReplicaStatus.HEALTHY, f"The restored state does not explain the fault{others}."
+    has_daemon = run is not None or investigation.runs_real_daemon
+    if (has_daemon and not findings.daemon_fails) or (run is not None and not run.is_compatible):
+        detail = f" It differs in {' and in '.join(run.differences)}." if run and not run.is_healthy else ""
+        return ReplicaStatus.DIFFERENT, f"It shows a fault, but not the observed one.{detail}"
+    status, text = (
+        ReplicaStatus.REPRODUCED,
+        "It shows the observed fault." if has_daemon else "It loses the traffic.",
+    )
+    if run is not None and run.differences:
+        status = ReplicaStatus.PARTLY_REPRODUCED
+        text = (
+            f"It shows a fault that can produce the observed one, but it differs in {' and in '.join(run.differences)}, "
+            "which can depend on the order of events."
+        )
+    elif run is not None and run.scenario.onset.starts_healthy:
+        text = (
+            "The cluster started healthy, received the fault under load, and then showed the observed state."
+        )
+    return status, text + (
+        "" if findings.heals or investigation.is_out_of_time else " No reset of settings healed it."
+    )
+
+
+def _describe_loss(lost: Iterable[Path]) -> str:
+    directions = dict.fromkeys(f"from {path.sender} to {path.receiver}" for path in lost)
+    return f"probes are lost {listed(list(directions), most=4)}"
+
+
+def _vrrp_roles(observation: Observation) -> Iterator[str]:
+    hosts: dict[tuple[str, str], list[str]] = {}
+    for host, state in observation.daemons.items():
+        for instance, role in state.roles.items():
+            hosts.setdefault((instance, role), []).append(host)
+    for (instance, role), names in sorted(hosts.items()):
+        yield f"{instance} is {role} on {listed(names)}"
+    for host, state in observation.daemons.items():
+        if state.exit_message is not None:
+            yield f'keepalived exits on {host} with "{state.exit_message}"'

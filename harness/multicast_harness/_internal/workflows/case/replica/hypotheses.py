@@ -1,0 +1,136 @@
+"""Report the injected faults that match the evidence, and the checks that tell them apart."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from multicast_harness._internal.diagnostics.diagnosis.cause_types import (
+    Cause,
+    Evidence,
+    FaultSite,
+    KnownCause,
+)
+from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
+from multicast_harness._internal.reporting.case import ReplicaHypothesis
+from multicast_harness._internal.terminal import replace_unprintable
+from multicast_harness._internal.workflows.case.replica.description import describe_run
+from multicast_harness._internal.workflows.replica.hypotheses import Hypothesis, Kind
+from multicast_harness._internal.workflows.replica.investigation import Investigation
+from multicast_harness._internal.workflows.replica.site_replica import SiteReplica
+
+HYPOTHESIS_KEY = "replica-hypothesis"
+_SUSPECTED = {
+    Kind.FOREIGN_DEVICE: ("duplicate-address",),
+    Kind.PAUSED_NODE: ("corosync-suspended", "host-too-busy"),
+    Kind.SIZE_LIMIT: ("mtu-mismatch", "size-limit"),
+    Kind.RATE_LIMIT: ("rate-limit", "high-latency"),
+    Kind.RANDOM_LOSS: ("interface-errors", "path-loses", "link-flapping"),
+    Kind.MULTICAST_LOSS: ("snooping-without-querier", "all-multicast-filtered", "node-deaf", "node-mute"),
+}
+"""The causes of the diagnosis rules that each kind of injected fault imitates."""
+_CAPTURE = "tcpdump -ni {adapter} udp port {port}"
+_CABLE = "check the transceiver, the cable and the switch port of {place}"
+_ADVICE = {
+    Kind.ONE_WAY_LOSS: (_CAPTURE, "only one end receives the other's packets", _CABLE),
+    Kind.TOTAL_LOSS: (_CAPTURE, "neither end receives the other's packets", _CABLE),
+    Kind.RANDOM_LOSS: ("ping -c 100 -i 0.2 {peer}", "some small packets are lost", _CABLE),
+    Kind.SIZE_LIMIT: (
+        "ping -c 5 -M do -s 1472 {peer}",
+        "these packets are lost, although small packets arrive",
+        "raise the MTU of the switch ports and tunnels on the path of {place}",
+    ),
+    Kind.MULTICAST_LOSS: (
+        "mcast probe {nodes}",
+        "unicast arrives and multicast does not",
+        "check the snooping, the querier and the multicast filters on the path of {place}",
+    ),
+    Kind.RATE_LIMIT: (
+        "ping -c 500 -i 0.01 -s 1000 {peer}",
+        "fast pings are lost or delayed, although slow pings are not",
+        "remove the policer or the storm control on the path of {place}",
+    ),
+    Kind.FOREIGN_DEVICE: (
+        "arping -D -c 3 -I {adapter} {address}",
+        "another device answers",
+        "disconnect the other device that uses {address}",
+    ),
+    Kind.PAUSED_NODE: (
+        "journalctl -u corosync --grep 'not scheduled|pause detected'",
+        "the pauses coincide with the incidents",
+        "find what stops {host}, such as a snapshot, a backup or a lack of memory",
+    ),
+}
+"""For each kind: the command that checks it, the result that confirms it, and the remedy."""
+
+
+def suspected_kinds(causes: Iterable[Cause]) -> list[Kind]:
+    """Return the kinds of fault that imitate some causes, in the order of the causes."""
+    return [kind for cause in causes for kind, keys in _SUSPECTED.items() if cause.key in keys]
+
+
+def list_matches(investigation: Investigation) -> Iterator[ReplicaHypothesis]:
+    """Yield the matching hypotheses, the most likely first."""
+    for hypothesis, _ in investigation.injections.matches:
+        command, result, _ = _advice(hypothesis, investigation.replica)
+        yield ReplicaHypothesis(
+            kind=hypothesis.kind.value,
+            devices=hypothesis.hosts,
+            link=hypothesis.links[0],
+            text=replace_unprintable(hypothesis.text),
+            command=command,
+            confirmed_if=result,
+        )
+
+
+def hypothesis_cause(investigation: Investigation) -> Cause:
+    """Return the most likely hypothesis. It is never probable, because an injection proves no cause."""
+    hypothesis, run = investigation.injections.matches[0]
+    replica = investigation.replica
+    command, result, remedy = _advice(hypothesis, replica)
+    kind = KnownCause(
+        key=HYPOTHESIS_KEY,
+        title=replace_unprintable(hypothesis.text),
+        command=command,
+        at=hypothesis.hosts[0],
+        tells=f"this is the fault if {result}",
+        remedy=remedy,
+    )
+    text = f"a replica is healthy, and matches the evidence after this fault is injected: {describe_run(run)}"
+    return Cause(
+        kind=kind,
+        score=Weight.PROVES,
+        supports=(Evidence(text=replace_unprintable(text), facts=(), weight=Weight.FITS),),
+        against=(),
+        doubtful=True,
+        sites=tuple(_sites(hypothesis, replica)),
+    )
+
+
+def _sites(hypothesis: Hypothesis, replica: SiteReplica) -> Iterator[FaultSite]:
+    for host in hypothesis.hosts:
+        if hypothesis.kind is Kind.PAUSED_NODE:
+            yield FaultSite(host=host)
+            continue
+        for link in hypothesis.links:
+            for near, far in replica.network.cables(host, link):
+                switch, _, port = far.partition(":") if ":" in far else ("", "", "")
+                yield FaultSite(host=host, interface=near.rpartition(".")[2], switch=switch, port=port)
+
+
+def _advice(hypothesis: Hypothesis, replica: SiteReplica) -> tuple[str, str, str]:
+    application, host, link = replica.application, hypothesis.hosts[0], hypothesis.links[0]
+    path = next(p for p in application.paths if (p.sender, p.link) == (host, link) and p.receiver != host)
+    sites = list(_sites(hypothesis, replica))
+    values = {
+        "host": host,
+        "address": path.source,
+        "peer": path.receiver_address,
+        "port": path.port,
+        "adapter": sites[0].interface,
+        "nodes": " ".join(application.addresses),
+        "place": "; ".join(map(str, sites)) if len(hypothesis.hosts) == 1 else "these nodes",
+    }
+    command, result, remedy = (
+        replace_unprintable(text.format(**values)) for text in _ADVICE[hypothesis.kind]
+    )
+    return command, result, remedy

@@ -1,0 +1,22 @@
+"""The time limit for the experiments on a replica."""
+
+from __future__ import annotations
+
+import time
+
+
+class OutOfTimeError(Exception):
+    """Raised instead of starting an experiment after the time limit."""
+
+
+class Budget:
+    """Limits the elapsed time, because a lab's processes are not children whose CPU time could be read."""
+
+    def __init__(self, within_s: float) -> None:
+        self.within_s = within_s
+        self._deadline_s = time.monotonic() + within_s
+
+    def check(self) -> None:
+        """Raise OutOfTimeError if the time is up."""
+        if time.monotonic() >= self._deadline_s:
+            raise OutOfTimeError

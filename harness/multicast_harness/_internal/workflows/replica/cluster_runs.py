@@ -1,0 +1,219 @@
+"""Run the scenarios of a replica's cluster, and compare the runs with the evidence."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from dataclasses import dataclass, field, replace
+from itertools import count
+from pathlib import Path as FilePath
+
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import Record
+from multicast_harness._internal.analysis.observations.record import read
+from multicast_harness._internal.engine.netns.hosts.commands import find_tool
+from multicast_harness._internal.engine.netns.replica.paths import Path
+from multicast_harness._internal.engine.runner.dispatch import Runs
+from multicast_harness._internal.engine.runner.request import RunRequest
+from multicast_harness._internal.errors import LabError, RuleRejectedError
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.workflows.case.symptom import Delivery, Direction, Symptom
+from multicast_harness._internal.workflows.cluster_health import RunHealth, measure_health
+from multicast_harness._internal.workflows.replica.budget import Budget
+from multicast_harness._internal.workflows.replica.cluster_scenario import FAULT, FIX, ClusterScenario, Onset
+from multicast_harness._internal.workflows.replica.kernel_state.model import HostChange
+from multicast_harness._internal.workflows.replica.linux_states import can_revert
+from multicast_harness._internal.workflows.replica.matching import can_explain
+from multicast_harness._internal.workflows.replica.site_replica import SiteReplica, plan_of
+from multicast_harness._internal.workflows.replica.trial_lab import StalledError
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FaultRun:
+    """A run of the fault variant. ``differences`` names the parts of the evidence that it does not show.
+
+    ``is_compatible`` is true if timing can explain the differences.
+    """
+
+    scenario: ClusterScenario
+    records: Sequence[Record] = field(repr=False)
+    health: RunHealth
+    is_healthy: bool
+    differences: tuple[str, ...]
+    is_compatible: bool
+
+    @property
+    def rank(self) -> tuple[bool, bool, int]:
+        """A sort key that puts the best reproduction first."""
+        return self.is_healthy, not self.is_compatible, len(self.differences)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FixRun:
+    """A run of the fix variant. ``errors`` describes the commands that failed."""
+
+    changes: tuple[HostChange, ...]
+    records: Sequence[Record] = field(default=(), repr=False)
+    recovers: bool = False
+    survives_restarts: bool = False
+    errors: tuple[str, ...] = ()
+
+
+class ClusterRuns:
+    """Runs corosync in a replica, several runs at a time. ``close`` ends the remaining runs."""
+
+    def __init__(
+        self,
+        replica: SiteReplica,
+        observed: Symptom | None,
+        backend: str,
+        folder: FilePath,
+        budget: Budget,
+    ) -> None:
+        self.replica = replica
+        self.observed = observed
+        self.why_built_in = "" if find_tool("corosync") else "is not installed on this machine"
+        """The reason why the built-in node stands in for corosync, or an empty string."""
+        self.lost: Collection[Path] = ()
+        """The paths on which the recorded state loses probes."""
+        self._backend = backend
+        self._folder = folder
+        self._budget = budget
+        self._runs = Runs()
+        self._keys: dict[object, str] = {}
+        self._finished: set[str] = set()
+        self._numbers = count(1)
+
+    def close(self) -> None:
+        """Cancel the runs that no result depends on."""
+        self._runs.close()
+
+    def reproduce(self, resets: Sequence[HostChange], first_senders: Sequence[str]) -> FaultRun:
+        """Return the run that matches the evidence best, among the ways in which the fault can have begun."""
+        runs: list[FaultRun] = []
+        for onsets in self._onsets(tuple(filter(can_revert, resets)), first_senders):
+            self.start(onsets)
+            for onset in onsets:
+                runs.append(run := self.run_fault(onset))
+                if not run.is_healthy and not run.differences:
+                    return run
+            if (best := min(runs, key=lambda run: run.rank)).is_compatible and not best.is_healthy:
+                break
+        return best
+
+    def start(self, onsets: Sequence[Onset]) -> None:
+        """Start the fault variant for each onset in the background."""
+        for onset in onsets:
+            self._submit(self._scenario(onset), None)
+
+    def run_fault(self, onset: Onset) -> FaultRun:
+        """Run the fault variant. Raises StalledError, OutOfTimeError, LabError or HostError."""
+        scenario = self._scenario(onset)
+        return self._fault_run(scenario, *self._wait(self._submit(scenario, None)))
+
+    def heals(self, onset: Onset, changes: Sequence[HostChange]) -> bool:
+        """Return whether the cluster is healthy with some changes."""
+        if onset.starts_healthy:
+            return self.run_fix(onset, changes, restarts=False).recovers
+        return self.run_fault(replace(onset, permanent=tuple(changes))).is_healthy
+
+    def run_fix(self, onset: Onset, changes: Sequence[HostChange], *, restarts: bool = True) -> FixRun:
+        """Apply changes to the broken cluster, and then restart corosync on each node in turn."""
+        scenario = self._scenario(onset)
+        try:
+            history, records = self._wait(self._submit(scenario, changes, restarts=restarts))
+        except RuleRejectedError as error:
+            return FixRun(changes=tuple(changes), errors=(str(error).partition("; fix: ")[0],))
+        times_s = scenario.recovered_s, scenario.restarted_s
+        recovers, survives = (
+            at_s < history.plan.duration_s and _health(history, at_s - scenario.stable_s, at_s).is_healthy
+            for at_s in times_s
+        )
+        return FixRun(changes=tuple(changes), records=records, recovers=recovers, survives_restarts=survives)
+
+    def _onsets(self, resets: tuple[HostChange, ...], first_senders: Sequence[str]) -> Iterator[list[Onset]]:
+        """Yield the onsets in groups, the most likely first."""
+        nodes = self.replica.application.daemon_hosts
+        faulty = tuple(node for node in nodes if any(host == node for host, _ in resets))
+        views = {} if self.observed is None else self.observed.views
+        alone = tuple(node for node in faulty if node in views and views[node].count == 1)
+        likely = [Onset(healthy=resets), Onset()] if resets else [Onset()]
+        if alone and len(faulty) > len(alone):  # The other nodes may survive on their tracked connections.
+            likely.insert(
+                1, Onset(healthy=tuple(each for each in resets if each[0] not in alone), late=alone)
+            )
+        yield likely
+        others = [Onset(healthy=resets, forgetful=faulty)] if faulty else []
+        if others := others + [Onset(first_sender=node) for node in first_senders if node in nodes]:
+            yield others
+
+    def _scenario(self, onset: Onset) -> ClusterScenario:
+        return ClusterScenario(self.replica, onset, is_installed=not self.why_built_in)
+
+    def _submit(
+        self, scenario: ClusterScenario, fix: Sequence[HostChange] | None, *, restarts: bool = False
+    ) -> str:
+        """Start a run unless it has been started, and return its key."""
+        job = (
+            scenario.onset,
+            fix and tuple(fix),
+            fix is None,
+            restarts,
+            self.why_built_in,
+            bool(self.replica.queriers),
+        )
+        if job not in self._keys:
+            plan = plan_of(scenario.sections(fix, restarts=restarts), FAULT if fix is None else FIX)
+            key = self._keys[job] = f"run{next(self._numbers)}"
+            self._runs.submit(key, RunRequest(plan=plan, backend=self._backend, parent=self._folder / key))
+        return self._keys[job]
+
+    def _wait(self, key: str) -> tuple[History, Sequence[Record]]:
+        if key not in self._finished:
+            self._budget.check()
+        outcome = self._runs.wait(key)
+        self._finished.add(key)
+        if outcome.interrupted:
+            raise KeyboardInterrupt
+        if outcome.is_stalled:
+            raise StalledError("virtual time stopped in the replica, because the lab was never idle")
+        if outcome.error is not None or outcome.folder is None:
+            raise outcome.error or LabError("a run of the replica left no records")
+        records = read(outcome.folder)
+        return History(records, outcome.plan), records
+
+    def _fault_run(self, scenario: ClusterScenario, history: History, records: Sequence[Record]) -> FaultRun:
+        health = _health(history, scenario.effect_s, scenario.observed_s)
+        directions = dict(self._directions(scenario.onset))
+        health = replace(health, symptom=replace(health.symptom, directions=directions))
+        last = _health(history, scenario.observed_s - scenario.stable_s - 2, scenario.observed_s)
+        differences, is_compatible = (), True
+        if self.observed is not None:
+            differences = tuple(health.differences(self.observed))
+            if not (self.observed.has_cluster_fault or self.observed.is_stalled or self.observed.stopped):
+                differences = differences or (
+                    () if last.symptom.lacks_device else ("that the cluster still works",)
+                )
+            explains = scenario.onset.injection is None and can_explain(
+                self.observed, health.symptom, self.replica.application, self.lost
+            )
+            is_compatible = not differences or explains
+        return FaultRun(
+            scenario=scenario,
+            records=records,
+            health=health,
+            is_healthy=last.is_healthy,
+            differences=differences,
+            is_compatible=is_compatible,
+        )
+
+    def _directions(self, onset: Onset) -> Iterable[tuple[Direction, Delivery]]:
+        """Yield the directions whose state the probes show. Tracked connections can hide a loss."""
+        for path in self.replica.application.paths if not onset.starts_healthy else ():
+            if path.source_port == path.port and path.sender != path.receiver:
+                delivery = Delivery.NONE if path in self.lost else Delivery.ALL
+                yield Direction(path.link, path.sender, path.receiver), delivery
+
+
+def _health(history: History, since_s: float, until_s: float) -> RunHealth:
+    cluster = next(tool for tool in history.plan.tools if isinstance(tool, PlanCorosync))
+    return measure_health(history, cluster, (since_s, until_s), {node: node for node in cluster.hosts})

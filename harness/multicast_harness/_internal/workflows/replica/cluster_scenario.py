@@ -1,0 +1,172 @@
+"""Write the scenario in which a replica's cluster receives a fault, and then its fix."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+
+from multicast_harness._internal.site.cluster import Transport
+from multicast_harness._internal.site.linux_commands import command
+from multicast_harness._internal.workflows.audit.reproduction import BlockList, variant_changes
+from multicast_harness._internal.workflows.replica.hypotheses import Hypothesis
+from multicast_harness._internal.workflows.replica.kernel_state.model import HostChange
+from multicast_harness._internal.workflows.replica.linux_states import LinuxStates, Section, format_commands
+from multicast_harness._internal.workflows.replica.site_replica import SiteReplica
+from multicast_harness._internal.workflows.trial import duration
+
+FAULT, FIX = "fault", "fix"
+"""The names of the variants."""
+CLUSTER = "cluster"
+_START_S = 12
+"""The time that corosync needs to start and to bring up its links."""
+_DEVICE_S = 10
+"""The further time until a quorum device votes."""
+_NEIGHBOUR_EXPIRY_S = 55
+"""The time after which Linux has revalidated every neighbour entry (arp(7))."""
+_HEAD_START_S = 3
+_LOAD = {"messages": "0.5/s", "size": 8000}
+"""A burst of full packets every two seconds. Few bursts are much faster to simulate than a steady stream."""
+_FLUSH_NEIGHBOURS = command("ip", "neighbour", "flush", "all")
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Onset:
+    """How a fault begins. By default, the cluster starts in the recorded state.
+
+    With ``healthy``, the cluster starts with these changes, and they are reverted while it runs. The nodes in
+    ``late`` start after that, and the hosts in ``forgetful`` then lose their neighbour entries. With
+    ``first_sender``, that node starts before the others. ``injection`` is a fault outside the recorded state.
+    ``permanent`` holds changes that are never reverted.
+    """
+
+    healthy: tuple[HostChange, ...] = ()
+    late: tuple[str, ...] = ()
+    forgetful: tuple[str, ...] = ()
+    first_sender: str = ""
+    injection: Hypothesis | None = None
+    permanent: tuple[HostChange, ...] = ()
+
+    @property
+    def starts_healthy(self) -> bool:
+        """Whether the fault begins while the cluster is running."""
+        return bool(self.healthy) or self.injection is not None
+
+
+class ClusterScenario:
+    """The times and the sections of the scenario for one onset. All times are whole seconds."""
+
+    def __init__(self, replica: SiteReplica, onset: Onset, *, is_installed: bool) -> None:
+        self._replica = replica
+        self.onset = onset
+        self._is_installed = is_installed
+        application = replica.application
+        assert application.cluster is not None
+        self._config = application.cluster
+        self.stable_s = math.ceil(application.stable_s)
+        self._start_s = _START_S + (_DEVICE_S if application.quorum_server else 0)
+        self.fault_s = self._start_s if onset.starts_healthy else 0
+        self._expiry_s = 0 if onset.injection else math.ceil(replica.expiry_s)
+        detected_s = self.fault_s + _detection_s(replica)
+        self.effect_s = detected_s if onset.starts_healthy else self._start_s
+        """The time from which the fault has had its first effect."""
+        waiting_s = _NEIGHBOUR_EXPIRY_S if onset.healthy else self.stable_s
+        self.observed_s = self.effect_s + max(waiting_s, self._expiry_s + self.stable_s) + self.stable_s
+        """The time at which the fault variant ends, and at which the fix is applied."""
+        # After IGMP works again, the memberships return with the next query.
+        self.recovered_s = self.observed_s + max(_NEIGHBOUR_EXPIRY_S, self._expiry_s // 2) + self.stable_s
+        self._restart_s = self._start_s
+        self.restarted_s = self.recovered_s + len(application.daemon_hosts) * self._restart_s + self.stable_s
+
+    def sections(self, fix: Sequence[HostChange] | None = None, *, restarts: bool = True) -> Section:
+        """Return the scenario without expectations. It has the variant ``fix`` if a ``fix`` is given."""
+        onset, states = self.onset, LinuxStates(self._replica)
+        initial = (*onset.permanent, *onset.healthy)
+        network = states.network(initial, "healthy")
+        network["nodes"] |= onset.injection.nodes if onset.injection else {}
+        variants: Section = {FAULT: {"role": FAULT, "duration": duration(self.observed_s + 1)}}
+        timeline = BlockList(self._fault_steps(states))
+        if fix is not None:
+            end_s = self.restarted_s if restarts else self.recovered_s
+            variants[FIX] = {"role": FIX, "duration": duration(end_s + 1)}
+            # A timeline step cannot change the ports of a switch, so the variant starts with such changes.
+            if on_switches := [entry for entry in fix if entry[1].on_switch is not None]:
+                variants[FIX]["network"] = variant_changes(
+                    network, states.network((*initial, *on_switches), "healthy")
+                )
+            if steps := BlockList(self._fix_steps(states, fix, restarts=restarts)):
+                variants[FIX]["timeline"] = steps
+        sections = {
+            "speed": 1,
+            "network": network,
+            "traffic": {CLUSTER: self._traffic()},
+            "timeline": timeline,
+        }
+        sections |= {"variants": variants, "linux_states": states.blocks}
+        return {"scenario": "A replica", "source": "mcast diagnose"} | {
+            key: value for key, value in sections.items() if value
+        }
+
+    def whole_before_fault(self) -> Section:
+        """Return the expectation that the cluster has formed when the fault begins."""
+        return {"cluster": CLUSTER, "at": duration(self.fault_s - 1), "ring": "whole", "quorate": "all"}
+
+    def healthy_at(self, at_s: int) -> Section:
+        """Return the expectation that the cluster is complete, and has been stable for a while."""
+        check: Section = {"cluster": CLUSTER, "at": duration(at_s), "since": duration(at_s - self.stable_s)}
+        check |= {"ring": "whole", "quorate": "all", "new_rings": 0}
+        return check | ({"links": "up"} if self._config.transport is Transport.KNET else {})
+
+    def _traffic(self) -> Section:
+        application, onset = self._replica.application, self.onset
+        nodes = application.daemon_hosts
+        traffic: Section = {"corosync": list(nodes)}
+        if application.paths[0].source.version == 6:
+            traffic["version"] = 6
+        if self._is_installed:
+            traffic["tool"] = "system"  # the nodes' files specify everything else
+        else:
+            links = sorted(application.addresses[nodes[0]])
+            traffic |= {"transport": self._config.transport.value, "port": application.paths[0].port}
+            traffic["token"] = duration(self._config.token_s)
+            if self._config.transport is Transport.KNET:
+                traffic["links"] = [self._replica.network.endpoint(nodes[0], link) for link in links]
+        if application.quorum_server is not None and self._is_installed:
+            traffic["quorum_device"] = application.quorum_server.name
+        starts = dict.fromkeys(onset.late, duration(self.fault_s + 1))
+        if onset.first_sender:
+            starts = {node: duration(_HEAD_START_S) for node in nodes if node != onset.first_sender}
+        return traffic | _LOAD | ({"starts": starts} if starts else {})
+
+    def _fault_steps(self, states: LinuxStates) -> Iterator[Section]:
+        onset = self.onset
+        yield from _at(self.fault_s, states.revert(onset.healthy, "healthy"))
+        for host in onset.forgetful:
+            flush = {"node": host, "commands": format_commands([_FLUSH_NEIGHBOURS])}
+            yield from _at(self.fault_s, [{"linux": flush}])
+        for offset_s, step in onset.injection.steps if onset.injection else ():
+            yield from _at(self.fault_s + offset_s, [step])
+
+    def _fix_steps(
+        self, states: LinuxStates, fix: Sequence[HostChange], *, restarts: bool
+    ) -> Iterator[Section]:
+        yield from _at(self.observed_s + 1, states.apply(fix, "fixed"))
+        yield from _at(self.observed_s + 1, self.onset.injection.removal if self.onset.injection else ())
+        for index, node in enumerate(self._replica.application.daemon_hosts if restarts else ()):
+            yield from _at(self.recovered_s + 1 + index * self._restart_s, [{"restart_corosync": node}])
+
+
+def injection_duration_s(replica: SiteReplica) -> int:
+    """Return the time for which an injected fault lasts."""
+    return _detection_s(replica) + 2 * math.ceil(replica.application.stable_s)
+
+
+def _detection_s(replica: SiteReplica) -> int:
+    """Return the time within which the cluster forms a new ring after it has lost a node."""
+    config = replica.application.cluster
+    assert config is not None
+    return math.ceil(config.token_s + config.consensus_s) + 2
+
+
+def _at(at_s: float, steps: Iterable[Section]) -> Iterator[Section]:
+    return ({"at": duration(at_s), **step} for step in steps)

@@ -1,0 +1,111 @@
+"""The programs that confirm the results of the probes: corosync, keepalived, or the probes themselves."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Protocol
+
+from multicast_harness._internal.engine.netns.replica.paths import Path
+from multicast_harness._internal.engine.netns.replica.trial import Observation
+from multicast_harness._internal.workflows.replica.cluster_runs import ClusterRuns, FaultRun, FixRun
+from multicast_harness._internal.workflows.replica.kernel_state.model import HostChange
+from multicast_harness._internal.workflows.replica.trials import Trials
+
+_NOT_HEALED = (
+    "these commands did not heal the running replica, although it is healthy if it starts without the cause; "
+    "the daemon or the host may need a restart"
+)
+_FAILS_AT_RESTART = "after this fix, the replica does not survive a restart of corosync on each node"
+_MAX_FIRST_SENDERS = 2
+
+
+class Daemon(Protocol):
+    """Runs an application in a replica. ``fails`` must be called first."""
+
+    def fails(self, resets: Sequence[HostChange], lost: Sequence[Path]) -> bool:
+        """Return whether the recorded state fails. The ``resets`` bring back its ``lost`` paths."""
+
+    def heals(self, resets: Sequence[HostChange]) -> bool:
+        """Return whether the application works with some changes."""
+
+    def test_fix(self, changes: Sequence[HostChange]) -> list[str]:
+        """Apply changes to the broken application as a user would, and describe what fails."""
+
+
+class OnlyProbes:
+    """An application whose daemon does not run. The probes are its only check."""
+
+    def __init__(self, trials: Trials) -> None:
+        self._trials = trials
+
+    def fails(self, resets: Sequence[HostChange], lost: Sequence[Path]) -> bool:
+        """Return False, because no daemon has failed."""
+        del resets, lost
+        return False
+
+    def heals(self, resets: Sequence[HostChange]) -> bool:
+        """Return whether all probes arrive with some changes."""
+        return not self._trials.lost(resets, self._trials.application.paths)
+
+    def test_fix(self, changes: Sequence[HostChange]) -> list[str]:
+        """Run the commands on the broken hosts, and describe what fails."""
+        result = self._trials.apply_while_broken(changes, self._trials.application.paths)
+        return [*result.stage_errors, *([] if result.is_healthy else [_NOT_HEALED])]
+
+
+class Keepalived(OnlyProbes):
+    """The installed keepalived. ``recorded`` is its state without any change."""
+
+    recorded: Observation | None = None
+
+    def fails(self, resets: Sequence[HostChange], lost: Sequence[Path]) -> bool:
+        """Return whether a virtual router fails, if necessary with another first sender."""
+        del resets
+        usual = self._trials.first_sender
+        for first in (usual, *_unicast_senders(lost)):
+            self._trials.first_sender = first
+            self.recorded = self._trials.start_keepalived(())
+            if not self.recorded.is_healthy:
+                return True
+        self._trials.first_sender = usual
+        return False
+
+    def heals(self, resets: Sequence[HostChange]) -> bool:
+        """Return whether every virtual router has one master with some changes."""
+        return self._trials.start_keepalived(resets).is_healthy
+
+
+class Corosync:
+    """A cluster under load. ``fault`` is the best reproduction, and ``fix`` the last test of a fix."""
+
+    def __init__(self, trials: Trials, runs: ClusterRuns) -> None:
+        self._trials = trials
+        self.runs = runs
+        self.fault: FaultRun | None = None
+        self.fix: FixRun | None = None
+
+    def fails(self, resets: Sequence[HostChange], lost: Sequence[Path]) -> bool:
+        """Return whether the cluster fails, however the fault has begun."""
+        self.runs.lost = lost
+        senders = [self._trials.first_sender] if self._trials.first_sender else _unicast_senders(lost)
+        self.fault = self.runs.reproduce(resets, senders)
+        return not self.fault.is_healthy
+
+    def heals(self, resets: Sequence[HostChange]) -> bool:
+        """Return whether the cluster is complete and stable with some changes."""
+        assert self.fault is not None
+        return self.runs.heals(self.fault.scenario.onset, resets)
+
+    def test_fix(self, changes: Sequence[HostChange]) -> list[str]:
+        """Apply the changes, restart corosync on each node in turn, and describe what fails."""
+        assert self.fault is not None
+        self.fix = fix = self.runs.run_fix(self.fault.scenario.onset, changes)
+        if fix.errors or fix.survives_restarts:
+            return list(fix.errors)
+        return [_FAILS_AT_RESTART if fix.recovers else _NOT_HEALED]
+
+
+def _unicast_senders(lost: Sequence[Path]) -> list[str]:
+    """Return the hosts whose fault can depend on which host sends first, such as a NAT rule."""
+    senders = [path.sender for path in lost if not path.destination.is_multicast]
+    return sorted(dict.fromkeys(senders), key=senders.count, reverse=True)[:_MAX_FIRST_SENDERS]

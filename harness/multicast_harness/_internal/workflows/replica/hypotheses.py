@@ -1,0 +1,217 @@
+"""The faults that leave no state to restore, and the places at which the evidence suggests injecting them."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from enum import StrEnum
+from typing import Any
+
+from multicast_harness._internal.site.linux_commands import command
+from multicast_harness._internal.workflows.case.symptom import Delivery, Direction, Symptom
+from multicast_harness._internal.workflows.replica.linux_states import Section, format_commands
+from multicast_harness._internal.workflows.replica.site_replica import SiteReplica
+
+FOREIGN = "foreign-device"
+_MAX_PLACES = 2
+
+
+class Kind(StrEnum):
+    """A kind of injected fault. The values are used in reports."""
+
+    ONE_WAY_LOSS = "one-way-loss"
+    TOTAL_LOSS = "total-loss"
+    RANDOM_LOSS = "random-loss"
+    SIZE_LIMIT = "size-limit"
+    MULTICAST_LOSS = "multicast-loss"
+    RATE_LIMIT = "rate-limit"
+    FOREIGN_DEVICE = "foreign-device"
+    PAUSED_NODE = "paused-node"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Hypothesis:
+    """A fault on the links of some nodes, and the timeline steps that inject and remove it.
+
+    The time of each step is relative to the injection. ``delivery`` specifies how many small unicast packets
+    the nodes then send and receive. ``nodes`` holds the further nodes that the scenario needs.
+    """
+
+    kind: Kind
+    hosts: tuple[str, ...]
+    links: tuple[int, ...]
+    text: str
+    delivery: tuple[Delivery, Delivery] = (Delivery.ALL, Delivery.ALL)
+    steps: tuple[tuple[float, Section], ...] = field(compare=False)
+    removal: tuple[Section, ...] = field(compare=False)
+    nodes: Mapping[str, Section] = field(default_factory=dict, compare=False)
+
+    def delivery_in(self, direction: Direction) -> Delivery:
+        """Return how many small unicast packets arrive in one direction."""
+        if (
+            direction.link in self.links
+            and direction.sender in self.hosts
+            and self.delivery[0] != Delivery.ALL
+        ):
+            return self.delivery[0]
+        return (
+            self.delivery[1]
+            if direction.link in self.links and direction.receiver in self.hosts
+            else Delivery.ALL
+        )
+
+    def fits(self, observed: Symptom) -> bool:
+        """Return whether the counters and logs that a run does not reproduce allow this fault."""
+        if (self.kind is Kind.PAUSED_NODE) != any(host in observed.paused for host in self.hosts):
+            return False
+        if self.kind in {Kind.PAUSED_NODE, Kind.FOREIGN_DEVICE}:
+            return True
+        return all(self.delivery_in(direction) is seen for direction, seen in observed.directions.items())
+
+
+def list_hypotheses(
+    replica: SiteReplica,
+    observed: Symptom,
+    suspected: Sequence[Kind],
+    hinted: Sequence[str],
+    duration_s: float,
+) -> list[Hypothesis]:
+    """Return the hypotheses that fit the evidence, starting with the kinds that the rules have suspected.
+
+    ``hinted`` names the hosts at which the rules locate a fault. A repeated fault lasts for ``duration_s``.
+    """
+    found = []
+    for hosts, links in _places(replica, observed, hinted):
+        found += (
+            each for each in _Place(replica, hosts, links).hypotheses(duration_s) if each.fits(observed)
+        )
+    preferred = [*suspected]
+    if observed.receive_errors:
+        preferred.append(Kind.RANDOM_LOSS)
+    return sorted(
+        found, key=lambda each: preferred.index(each.kind) if each.kind in preferred else len(preferred)
+    )
+
+
+def _places(
+    replica: SiteReplica, observed: Symptom, hinted: Sequence[str]
+) -> Iterator[tuple[tuple[str, ...], tuple[int, ...]]]:
+    """Yield the nodes and links that the most failures have in common, or else those that rules point to."""
+    application = replica.application
+    nodes = [name for name in application.daemon_hosts if name not in observed.stopped]
+    all_links = tuple(sorted({path.link for path in application.paths if path.link >= 0}))
+    pairs = {frozenset((each.node, each.peer)) for down in observed.links.values() for each in down}
+    links = {each.link for down in observed.links.values() for each in down}
+    for direction, delivery in observed.directions.items():
+        if delivery is not Delivery.ALL:
+            pairs.add(frozenset(direction[1:]))
+            links.add(direction.link)
+    for node, view in observed.views.items() if not pairs else ():
+        members = view.members or ({node} if view.count == 1 else nodes)
+        pairs |= {frozenset((node, peer)) for peer in nodes if peer not in members and peer != node}
+    counts = Counter(name for pair in pairs for name in pair)
+    hints = (*observed.paused, *observed.receive_errors, *hinted)
+    ranked = sorted(nodes, key=lambda name: (-counts[name], name not in hints))
+    affected = tuple(sorted(links.intersection(all_links))) or all_links
+    tied = [name for name in ranked if counts[name] == counts[ranked[0]]]
+    singled_out = [name for name in nodes if name in observed.paused] or [
+        name for name in tied if name in hints
+    ]
+    if len(singled_out) == len(nodes):
+        singled_out = []
+    if len(tied) > 2 and not singled_out:  # No node stands out, so the fault can be in a shared device.
+        yield tuple(nodes), affected
+        tied = tied[:1]
+    elif not singled_out and any(ranked[0] not in pair for pair in pairs):
+        apart = {name for pair in pairs if ranked[0] in pair for name in pair} - {ranked[0]}
+        yield tuple(name for name in nodes if name not in apart), affected
+    yield from (((name,), affected) for name in (singled_out or tied)[:_MAX_PLACES])
+
+
+class _Place:
+    """The cables of some nodes on some links."""
+
+    def __init__(self, replica: SiteReplica, hosts: tuple[str, ...], links: tuple[int, ...]) -> None:
+        self._replica = replica
+        self._hosts = hosts
+        self._links = links
+        cables = (cable for host in hosts for link in links for cable in replica.network.cables(host, link))
+        self._cables = list(dict.fromkeys(cables))
+        self._names = " and ".join(hosts)
+
+    def hypotheses(self, duration_s: float) -> Iterator[Hypothesis]:
+        """Yield the general set of faults. Faults of single devices are omitted for a group of nodes."""
+        names, none, some, every = self._names, Delivery.NONE, Delivery.SOME, Delivery.ALL
+        paths = self._replica.application.paths
+        if not self._cables:
+            return
+        if any(path.destination.is_multicast for path in paths):
+            text = f"the network drops the multicast of {names}"
+            yield self._impair(Kind.MULTICAST_LOSS, text, (every, every), loss="100%", only="multicast")
+        if len(self._hosts) == 1:
+            text = f"{names} receives, but the packets that it sends are lost"
+            yield self._impair(Kind.ONE_WAY_LOSS, text, (none, every), loss="100%")
+            text = f"{names} sends, but the packets for it are lost"
+            yield self._impair(Kind.ONE_WAY_LOSS, text, (every, none), loss="100%")
+        text = f"the link of {names} has a carrier, but loses all packets"
+        yield self._impair(Kind.TOTAL_LOSS, text, (none, none), loss="100%")
+        for delivery in ((some, some), (some, every), (every, some)):
+            text = f"the link of {names} loses packets at random"
+            yield self._impair(Kind.RANDOM_LOSS, text, delivery, loss="50%")
+        text = f"the path of {names} drops large packets"
+        yield self._impair(Kind.SIZE_LIMIT, text, (every, every), loss="100%", larger_than=500)
+        text = f"the path of {names} is limited to a low rate"
+        yield self._impair(Kind.RATE_LIMIT, text, (every, every), rate="16kbit/s", queue=3000)
+        if len(self._hosts) == 1:
+            yield from self._foreign_device(duration_s)
+            yield self._paused(duration_s)
+
+    def _impair(
+        self, kind: Kind, text: str, delivery: tuple[Delivery, Delivery], **impairment: Any
+    ) -> Hypothesis:
+        steps = []
+        for near, far in self._cables:
+            if delivery[0] is delivery[1]:
+                direction: Section = {"between": [near, far]}
+            else:
+                direction = (
+                    {"from": far, "to": near} if delivery[0] is Delivery.ALL else {"from": near, "to": far}
+                )
+            steps.append((0.0, {"impair": direction | impairment}))
+        removal = tuple({"repair": near} for near, _ in self._cables)
+        return self._hypothesis(kind, text, delivery=delivery, steps=tuple(steps), removal=removal)
+
+    def _foreign_device(self, duration_s: float) -> Iterator[Hypothesis]:
+        """Yield a device that has a node's address, and announces it again and again."""
+        host, link = self._hosts[0], self._links[0]
+        address = self._replica.application.addresses[host].get(link)
+        if address is None or address.version != 4:
+            return
+        commands = (
+            command("sysctl", "-w", "net.ipv4.conf.eth0.arp_notify=1"),
+            command("ip", "address", "add", f"{address}/24", "dev", "eth0"),
+            command("ip", "link", "set", "dev", "eth0", "up"),
+        )
+        nic = self._replica.network.attachment_point(link) | {"port": "down"}
+        node = {"nics": {"eth0": nic}, "linux": {"managed": False, "commands": format_commands(commands)}}
+        flap = {"link": FOREIGN, "down": "100ms", "up": "1900ms", "times": int(duration_s / 2) - 1}
+        yield self._hypothesis(
+            Kind.FOREIGN_DEVICE,
+            f"another device uses the address {address} of {host}",
+            steps=((0.0, {"link_up": FOREIGN}), (1.0, {"flap": flap})),
+            removal=({"link_down": FOREIGN},),
+            nodes={FOREIGN: node},
+        )
+
+    def _paused(self, duration_s: float) -> Hypothesis:
+        """Return pauses that are long enough for the other nodes to form a ring without the node."""
+        host, period_s = self._hosts[0], self._replica.application.stable_s + 2
+        steps = []
+        for number in range(int(duration_s // period_s)):
+            steps += [(number * period_s, {"pause": host}), ((number + 1) * period_s - 3, {"resume": host})]
+        text = f"corosync on {host} is not scheduled for seconds at a time"
+        return self._hypothesis(Kind.PAUSED_NODE, text, steps=tuple(steps), removal=())
+
+    def _hypothesis(self, kind: Kind, text: str, **parts: Any) -> Hypothesis:
+        return Hypothesis(kind=kind, hosts=self._hosts, links=self._links, text=text, **parts)

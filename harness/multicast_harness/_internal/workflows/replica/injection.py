@@ -1,0 +1,45 @@
+"""Inject the hypotheses into a healthy replica, and keep those that reproduce the evidence."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+
+from multicast_harness._internal.workflows.replica.cluster_runs import ClusterRuns, FaultRun, FixRun
+from multicast_harness._internal.workflows.replica.cluster_scenario import Onset, injection_duration_s
+from multicast_harness._internal.workflows.replica.hypotheses import Hypothesis, Kind, list_hypotheses
+from multicast_harness._internal.workflows.replica.trial_lab import StalledError
+
+
+@dataclass(slots=True, kw_only=True)
+class Injections:
+    """The results so far. ``matches`` starts with the most likely fault, which ``removal`` removes again."""
+
+    tried: list[Hypothesis] = field(default_factory=list)
+    matches: list[tuple[Hypothesis, FaultRun]] = field(default_factory=list)
+    removal: FixRun | None = None
+
+    def run(
+        self,
+        runs: ClusterRuns,
+        suspected: Sequence[Kind],
+        hinted: Sequence[str],
+        on_progress: Callable[[str], None],
+    ) -> None:
+        """Test the hypotheses that fit the evidence. See ``list_hypotheses`` for the hints."""
+        assert runs.observed is not None
+        duration_s = injection_duration_s(runs.replica)
+        hypotheses = list_hypotheses(runs.replica, runs.observed, suspected, hinted, duration_s)
+        runs.start([Onset(injection=hypothesis) for hypothesis in hypotheses])
+        for number, hypothesis in enumerate(hypotheses, 1):
+            on_progress(f"testing hypothesis {number} of {len(hypotheses)}: {hypothesis.text}")
+            try:
+                run = runs.run_fault(Onset(injection=hypothesis))
+            except StalledError:
+                continue  # A hypothesis that cannot be run is not listed as tried.
+            self.tried.append(hypothesis)
+            if not run.is_healthy and not run.differences:
+                self.matches.append((hypothesis, run))
+        if self.matches:
+            on_progress("removing the injected fault")
+            self.removal = runs.run_fix(self.matches[0][1].scenario.onset, ())

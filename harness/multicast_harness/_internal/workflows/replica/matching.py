@@ -1,0 +1,127 @@
+"""Decide whether timing can explain the differences between a replica's cluster and the observed one."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from dataclasses import replace
+from itertools import combinations, permutations
+
+from multicast_harness._internal.analysis.verdicts.redundancy import DownLink
+from multicast_harness._internal.engine.netns.replica.paths import Path
+from multicast_harness._internal.workflows.case.symptom import Direction, Symptom
+from multicast_harness._internal.workflows.replica.application import Application
+
+_Pairs = set[frozenset[str]]
+
+
+def affected_hosts(observed: Symptom) -> list[str]:
+    """Return the observed nodes, starting with those that are stopped, most isolated or lack most links."""
+
+    def health(node: str) -> tuple[int, int]:
+        return observed.views[node].count or 0, -len(observed.links.get(node, ()))
+
+    return [*observed.stopped, *sorted(observed.views, key=health)]
+
+
+def in_replica(observed: Symptom, application: Application) -> Symptom:
+    """Return the part of a symptom that concerns the hosts on which the daemon runs, with their names."""
+    hosts = frozenset(application.daemon_hosts)
+    is_complete = application.cluster is not None and len(hosts) == len(application.cluster.nodes)
+
+    def rename(node: str) -> str:
+        return application.aliases.get(node, node)
+
+    views = {}
+    for node, view in observed.views.items():
+        members = view.members and frozenset(map(rename, view.members)) & hosts
+        count = len(members) if members else view.count if is_complete or view.count == 1 else None
+        has_votes = is_complete and bool(application.quorum_server or not application.cluster.qdevice)
+        views[rename(node)] = replace(
+            view, members=members, count=count, is_quorate=view.is_quorate if has_votes else None
+        )
+    links = {}
+    for node, down in observed.links.items():
+        renamed = (replace(link, node=rename(node), peer=rename(link.peer)) for link in down)
+        links[rename(node)] = frozenset(link for link in renamed if link.peer in hosts)
+    directions = {}
+    for (link, sender, receiver), delivery in observed.directions.items():
+        if hosts.issuperset((rename(sender), rename(receiver))):
+            directions[Direction(link, rename(sender), rename(receiver))] = delivery
+    return replace(
+        observed,
+        size=len(hosts),
+        views={node: view for node, view in views.items() if node in hosts},
+        links={node: down for node, down in links.items() if node in hosts},
+        directions=directions,
+        stopped=tuple(node for node in map(rename, observed.stopped) if node in hosts),
+        paused=tuple(map(rename, observed.paused)),
+    )
+
+
+def can_explain(
+    observed: Symptom, symptom: Symptom, application: Application, lost: Collection[Path]
+) -> bool:
+    """Return whether the fault of a replica can produce the observed memberships and links.
+
+    If only some nodes cannot reach each other, several memberships are possible. The observed memberships
+    therefore need not be equal to those of the replica, as long as its ``lost`` paths can produce them.
+    """
+    hosts = set(application.daemon_hosts)
+    if symptom.stopped:
+        is_same_node = not set(symptom.stopped).isdisjoint(observed.stopped)
+        return is_same_node or _apart(observed, hosts) == _apart(symptom, hosts)
+    broken = {frozenset({path.sender, path.receiver}) for path in lost if path.sender != path.receiver}
+    running = hosts.intersection(observed.links).difference(observed.stopped)
+    if seen := _down_links(observed.links, running):
+        # One cause, such as a duplicate MAC address, can affect different links from run to run.
+        possible = _down_links(symptom.links, running)
+        possible |= {(path.link, frozenset({path.sender, path.receiver})) for path in lost}
+        # A host that passes only some packets splits the cluster, and its links go up and down.
+        apart = _apart(symptom, hosts) if _apart(observed, hosts) else set()
+        return all((link, pair) in possible or pair in apart for link, pair in seen)
+    if _apart(observed, hosts) == _apart(symptom, hosts):
+        return True
+    broken = broken or _apart(symptom, hosts)
+    groups = {view.members for view in observed.views.values() if view.members}
+    if unseen := frozenset(hosts.difference(observed.views, observed.stopped, *groups)):
+        groups.add(unseen)
+    if not any(first.isdisjoint(second) for first, second in combinations(groups, 2)):
+        # The ring is unstable, or a link is down. The status of a node that is stuck is out of date.
+        return not observed.stopped
+    # The cluster is split, so a node that still reports all members is stuck with an outdated status.
+    groups.discard(frozenset(hosts))
+    # Loss in one direction can also keep the other nodes apart, so each membership needs only one lost peer.
+    is_explained = not broken or all(any(len(pair & group) == 1 for pair in broken) for group in groups)
+    working = {
+        (path.sender, path.receiver)
+        for path in application.paths
+        # Only the path of the token has the same port at both ends.
+        if path.source_port == path.port and path not in lost
+    }
+    agreed = (group for group in groups if all(_agrees(observed, host, group) for host in group))
+    return is_explained and all(_can_form_ring(group, working) for group in agreed)
+
+
+def _apart(symptom: Symptom, hosts: set[str]) -> _Pairs:
+    """Return the pairs of hosts that are not in one membership."""
+    pairs = set()
+    for host, view in symptom.views.items():
+        if view.members or view.count == 1:
+            pairs |= {frozenset({host, peer}) for peer in hosts - (view.members or {host})}
+    return pairs
+
+
+def _down_links(links: Mapping[str, frozenset[DownLink]], nodes: set[str]) -> set[tuple[int, frozenset[str]]]:
+    down = (link for node in nodes for link in links.get(node, ()))
+    return {(link.link, frozenset({link.node, link.peer})) for link in down}
+
+
+def _agrees(symptom: Symptom, host: str, group: frozenset[str]) -> bool:
+    """Return whether a host reports a membership. A host without a report is assumed to agree."""
+    return host not in symptom.views or symptom.views[host].members == group
+
+
+def _can_form_ring(group: frozenset[str], working: set[tuple[str, str]]) -> bool:
+    """Return whether every member of a group can receive the token from another member, and send it on."""
+    inside = [pair for pair in permutations(group, 2) if pair in working]
+    return len(group) == 1 or {pair[0] for pair in inside} == group == {pair[1] for pair in inside}

@@ -1,0 +1,190 @@
+"""Build the replica of a site: its hosts, guests, switches, cabling and quorum device."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Any
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.errors import HarnessError
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.loader import load
+from multicast_harness._internal.site.linux_commands import command
+from multicast_harness._internal.workflows.audit.reproduction import dump_scenario
+from multicast_harness._internal.workflows.replica.application import Application
+from multicast_harness._internal.workflows.replica.imported_switches import import_switches
+from multicast_harness._internal.workflows.replica.kernel_state.hosts import Snapshots
+from multicast_harness._internal.workflows.replica.kernel_state.model import (
+    HostChange,
+    HostState,
+    Step,
+    Suspect,
+)
+from multicast_harness._internal.workflows.replica.kernel_state.stand_ins import stand_in_server
+from multicast_harness._internal.workflows.replica.network import ReplicaNetwork
+from multicast_harness._internal.workflows.replica.switch_suspects import apply_candidate, switch_suspects
+
+SOURCE = "replica"
+"""The location label for assumptions about the replica itself."""
+FindApplication = Callable[[Sequence[HostState]], Application | None]
+_INHERITED = ("net.ipv4.ip_forward", "net.ipv4.conf.all.rp_filter", "net.ipv4.conf.default.rp_filter")
+_KERNEL_DEFAULTS = Step(command=command("sysctl", "-w", *(f"{key}=0" for key in _INHERITED)))
+"""Resets the settings that a new namespace inherits from this machine, and that distributions change."""
+_BRIDGE_MEMBERSHIP_S = 260.0
+
+
+class NoReplicaError(HarnessError):
+    """Raised when the input does not describe hosts that exchange traffic."""
+
+
+@dataclass(slots=True, kw_only=True)
+class SiteReplica:
+    """The parts from which every scenario of a replica is written."""
+
+    hosts: dict[str, HostState]
+    application: Application
+    network: ReplicaNetwork
+    suspects: Sequence[Suspect] = ()
+    queriers: Mapping[int, Address] = field(default_factory=dict)
+    """The stand-in switches that snoop, with their querier addresses."""
+    _plans: dict[object, Plan] = field(default_factory=dict)
+
+    @property
+    def helpers(self) -> list[str]:
+        """The hosts that do not run the application, such as hypervisors and the quorum server."""
+        return [name for name in self.hosts if name not in self.application.addresses]
+
+    @property
+    def stand_ins(self) -> set[str]:
+        """The hosts that have no archive."""
+        server, router = self.application.quorum_server, self.network.router
+        names = set(self.application.stand_ins.values())
+        names.update([server.name] if server is not None and server.is_stand_in else [])
+        return names.union([] if router is None else [router.name])
+
+    def host(self, name: str, changes: Sequence[HostChange] = ()) -> HostState:
+        """Return a host with the edits of some changes. Only a host that runs the daemon has files."""
+        edits = [edit for host, change in changes if host == name for edit in change.edits]
+        state = self.hosts[name].edited(edits)
+        if name in self.application.daemon_hosts:
+            return state
+        return replace(state, documents={key: text for key, text in state.documents.items() if key[0] != "/"})
+
+    def network_section(self, changes: Sequence[HostChange] = ()) -> dict[str, Any]:
+        """Return the network with the changes to its switches and cables, and with unconfigured hosts."""
+        section = self.network.section(self.queriers)
+        for name, change in changes:
+            if change.on_switch is not None:
+                apply_candidate(section, change.on_switch)
+            for adapter in change.connects:
+                section["nodes"][name]["nics"][adapter].pop("port", None)
+        for node in section["nodes"].values():
+            node["linux"] = {"managed": False}
+        return section
+
+    def bare_plan(self, changes: Sequence[HostChange] = ()) -> Plan:
+        """Return the plan of ``network_section``. Raises ScenarioError."""
+        relevant = tuple(entry for entry in changes if entry[1].on_switch or entry[1].connects)
+        key = relevant, bool(self.queriers)
+        if key not in self._plans:
+            network = self.network_section(relevant)
+            self._plans[key] = plan_of(
+                {"scenario": "A replica", "source": SOURCE, "duration": "1s", "network": network}
+            )
+        return self._plans[key]
+
+    @property
+    def expiry_s(self) -> float:
+        """The time after which the snooping switches and bridges forget a member, if that can matter."""
+        if not any(path.destination.is_multicast for path in self.application.paths):
+            return 0.0
+        times_s = [0.0]
+        for switch in self.bare_plan().switches:
+            times_s += (each.membership_interval_s for each in switch.behaviour.values() if each.snooping)
+        for host in self.hosts.values():
+            if any(step.command.argv[-2:] == ("mcast_querier", "1") for step in host.steps):
+                times_s.append(_BRIDGE_MEMBERSHIP_S)
+        return max(times_s)
+
+    @property
+    def assumptions(self) -> Iterator[Assumption]:
+        """The differences between the replica and the real network."""
+        for reason in self._stand_ins():
+            yield AssumptionCode.REPLICA_STAND_IN.assumption(file=SOURCE, reason=reason)
+        yield from self.network.imported.assumptions if self.network.imported else ()
+        for host in self.hosts.values():
+            yield from host.assumptions
+
+    def _stand_ins(self) -> Iterator[str]:
+        application, network = self.application, self.network
+        if self.queriers:
+            yield "the real switches are assumed to snoop, with a querier; the replica is healthy otherwise"
+        elif network.imported is None:
+            yield "the hosts are connected to switches that forward every frame, instead of the real switches"
+        for link in (
+            sorted(network.segments.of_link.keys() - network.imported_links) if network.imported else ()
+        ):
+            yield f"link {link} uses a switch that forwards every frame, because its real ports are unknown"
+        for name in application.stand_ins.values():
+            addresses = ", ".join(map(str, application.addresses[name].values()))
+            yield (
+                f"there is no archive from {name}, so a host with default settings and {addresses} stands in "
+                f"for it, with the VLAN, MTU and corosync files of {application.model}"
+            )
+        if (server := application.quorum_server) is not None and server.is_stand_in:
+            yield f"there is no archive from the quorum server, so a host with {server.address} stands in for it"
+        if network.router is not None:
+            yield "a router without any filter connects the subnets, instead of the real gateways"
+        for host, adapter in network.segments.looping:
+            yield f"{adapter} of {host} is not connected, because its bridge would form a loop"
+        if application.daemon_hosts and len(application.daemon_hosts) < len(application.addresses):
+            names = ", ".join(application.daemon_hosts)
+            yield f"all paths are probed, but {application.name} runs only on {names}"
+        size = len(application.cluster.nodes) if application.cluster is not None else 0
+        if size > len(application.addresses):
+            yield f"{size - len(application.addresses)} of the cluster's {size} nodes are missing from the replica"
+
+
+def build_replica(
+    site: Site, find_application: FindApplication, *, has_switches: bool = True, has_device: bool = True
+) -> SiteReplica:
+    """Return the replica of a site, with the settings that could cause a fault.
+
+    Without ``has_switches``, stand-ins replace the imported switches. Without ``has_device``, the cluster has
+    no quorum device. Raises NoReplicaError, and HarnessError if the input cannot be restored.
+    """
+    imported = import_switches(site) if has_switches else None
+    has_lacp = imported is not None and imported.has_lacp
+    snapshots = Snapshots(site.inputs, has_lacp=has_lacp, has_device=has_device)
+    application = find_application(snapshots.states)
+    if application is None:
+        raise NoReplicaError("the archives do not describe two hosts of one cluster or multicast flow")
+    if has_device and application.cluster and application.cluster.qdevice and not application.quorum_server:
+        return build_replica(site, find_application, has_switches=has_switches, has_device=False)
+    addresses = {name: tuple(known.values()) for name, known in application.addresses.items()}
+    recorded = snapshots.compare(addresses, application.model)
+    hosts = [host.state for host in recorded]
+    if (server := application.quorum_server) is not None and server.is_stand_in:
+        hosts.append(stand_in_server(server.name, server.address, hosts))
+    network = ReplicaNetwork(hosts, application, imported)
+    suspects = []
+    for host in recorded:
+        for suspect in host.suspects:
+            # The configuration of the switch is the cause if it has taken an adapter's carrier away.
+            if not any(network.is_shut_down((suspect.host, name)) for name in suspect.reset.connects):
+                suspects.append(suspect)
+    suspects += switch_suspects(network.imported) if network.imported else ()
+    hosts += filter(None, [network.router])
+    states = {host.name: replace(host, steps=(_KERNEL_DEFAULTS, *host.steps)) for host in hosts}
+    return SiteReplica(hosts=states, application=application, network=network, suspects=suspects)
+
+
+def plan_of(scenario: dict[str, Any], variant: str = "") -> Plan:
+    """Return the plan of a scenario's only variant, or of the named one. Raises ScenarioError."""
+    loaded = load(Path("replica.scenario.yaml"), text=dump_scenario(scenario))
+    return build(loaded.variant(variant) if variant else loaded.variants[0])

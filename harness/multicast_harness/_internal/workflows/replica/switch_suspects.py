@@ -1,0 +1,75 @@
+"""Turn the candidate changes for the imported switches into suspects."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.source import parse, to_data
+from multicast_harness._internal.workflows.fix.candidates import candidate_changes
+from multicast_harness._internal.workflows.fix.model import CandidateChange, Place, Risk
+from multicast_harness._internal.workflows.replica.imported_switches import ImportedSwitches
+from multicast_harness._internal.workflows.replica.kernel_state.model import Change, StateClass, Suspect
+
+_TABLES = {"ports": "", "vlans": "VLAN ", "acls": "the ACL "}
+
+
+def switch_suspects(imported: ImportedSwitches) -> Iterator[Suspect]:
+    """Yield a suspect for each change that removes a cause on the switches, the least risky first."""
+    switches = imported.network["switches"]
+    for candidate in candidate_changes(imported.variant, build(imported.variant)):
+        places = [place for place, _ in candidate.changes]
+        is_on_switches = all(
+            place[:2] == ("network", "switches") and place[2] in switches for place in places
+        )
+        if is_on_switches and candidate.risk is not Risk.MUCH:
+            yield _suspect(candidate, switches[places[0][2]], places)
+
+
+def apply_candidate(network: dict[str, Any], candidate: CandidateChange) -> None:
+    """Edit the network section of a scenario."""
+    for place, text in candidate.changes:
+        section: Any = network
+        for key in map(str, place[1:-1]):
+            if not isinstance(section.get(key), dict):
+                section[key] = {}
+            section = section[key]
+        section[str(place[-1])] = value = to_data(parse(text, Path("a change")))
+        if value is None:
+            del section[str(place[-1])]
+
+
+def _suspect(candidate: CandidateChange, switch: Mapping[str, Any], places: Sequence[Place]) -> Suspect:
+    """Describe the setting that a change edits, and cite its configuration line."""
+    *path, key = map(str, places[0][3:])
+    section: Any = switch
+    line = ""
+    for name in (*path, key):
+        lines = section.get("lines", {}) if isinstance(section, dict) else {}
+        line = lines.get(name) or lines.get("port") or line
+        section = section.get(name) if isinstance(section, dict) else None
+    table = str(places[0][3])
+    owners = dict.fromkeys(
+        f"{_TABLES[table]}{place[4]}" for place in places if table in _TABLES and place[4:]
+    )
+    names, setting = ", ".join(owners), key.replace("_", " ")
+    if path == [table] and owners:
+        text = names if section else f"the missing {names}"
+    else:
+        value = {True: "on", False: "off"}.get(section) if isinstance(section, bool) else section
+        shown = f"the {setting} setting" + ("" if isinstance(value, dict | list) else f' "{value}"')
+        text = (f"the default {setting} setting" if value is None else shown) + (
+            f" of {names}" if names else ""
+        )
+    file, _, number = line.rpartition(":")
+    return Suspect(
+        host=str(places[0][2]),
+        state_class=StateClass.SWITCH,
+        text=text,
+        quote="",
+        file=file,
+        line=int(number) if number.isdecimal() else 0,
+        reset=Change(on_switch=candidate, instruction=candidate.text),
+    )
