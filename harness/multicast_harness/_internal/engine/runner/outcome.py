@@ -54,6 +54,8 @@ class Outcome:
     """The wall-clock time for which the test host or the lab's process was suspended during the run."""
     fault: str = ""
     """A description of a crash, an unexpected exit or forbidden output, which a retry must not cancel."""
+    is_timed_out: bool = False
+    """Whether the lab was stopped because it exceeded its time limit. ``error`` is then set."""
     retries: int = 0
     """The number of earlier attempts that were discarded because the test host disturbed them."""
     remarks: tuple[str, ...] = ()

@@ -375,7 +375,8 @@ class Pool:
             if runs_real_programs(outcome.plan):
                 outcome = replace(outcome, fault="the lab did not report whether its programs had crashed")
         if running.reason:
-            outcome = replace(outcome, error=LabError(running.reason), interrupted=False, status=None)
+            error = LabError(running.reason)
+            outcome = replace(outcome, error=error, is_timed_out=True, interrupted=False, status=None)
         self._finish_or_retry(running.job, replace(outcome, suspended_s=running.suspended_s))
 
     def _enforce_timeouts(self, running: _Running) -> None:
@@ -402,6 +403,8 @@ class Pool:
             limit_s += plan.duration_s * len(plan.hosts)
         held = running.phase == HOLD_PHASE
         since_s = running.heard_s if running.job.computes else running.began_s
+        if running.job.request.time_limit_s is not None and running.phase != JUDGE_PHASE:
+            since_s, limit_s = running.began_s, running.job.request.time_limit_s
         if now_s - since_s > limit_s and not held:
             self._interrupt(
                 running,

@@ -45,3 +45,8 @@ class RunRequest:
 
     A longer delay causes a retry. None means that there is no limit.
     """
+    time_limit_s: float | None = None
+    """The real time after which a lab is stopped, not counting the time in the queue and the evaluation.
+
+    ``Outcome.is_timed_out`` is then true. None selects a generous limit that depends on the plan.
+    """

@@ -87,6 +87,9 @@ class VirtualBackend:
 
         kernel = self._found()
         started = _machines.setdefault(kernel, [])
+        for machine in [machine for machine in started if machine.is_abandoned]:
+            started.remove(machine)
+            machine.close()
         if len(started) < cores():
             started.append(GuestKernel(kernel))
 
@@ -125,13 +128,12 @@ class VirtualBackend:
         from multicast_harness._internal.engine.virtual.guest_kernel import GuestKernel, run  # noqa: PLC0415
 
         kernel = self._found()
-        if plan.programs:  # use a dedicated kernel, because a program could stall a shared kernel
+        if not plan.programs and not _machines.get(kernel):
+            self.prepare()
+        # Programs get a dedicated kernel, because they could stall a shared kernel.
+        if plan.programs or not run(_machines[kernel], plan, options, emit):
             with closing(GuestKernel(kernel)) as machine:
                 run((machine,), plan, options, emit)
-            return
-        if not _machines.get(kernel):
-            self.prepare()
-        run(_machines[kernel], plan, options, emit)
 
     def _found(self) -> Path:
         from multicast_harness._internal.engine.kernels.cache import find  # noqa: PLC0415

@@ -109,9 +109,13 @@ class GuestKernel:
     def taken(self) -> Iterator[bool]:
         """Lock and resume the guest kernel for the duration of the ``with`` block.
 
-        Yield False if the kernel is already in use.
+        Yield False if the kernel is already in use, or has been removed.
         """
-        lock = os.open(self._folder, os.O_RDONLY | os.O_CLOEXEC)
+        try:
+            lock = os.open(self._folder, os.O_RDONLY | os.O_CLOEXEC)
+        except FileNotFoundError:
+            yield False
+            return
         try:
             try:
                 fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -136,8 +140,22 @@ class GuestKernel:
         self._signal(signal.SIGCONT)
 
     def run(self, plan: Plan, options: Options, emit: Emit) -> None:
-        """Run a lab in this kernel. Re-raises the lab's error, and raises LabError if the kernel fails."""
-        self.submit(plan, options, emit).wait(lambda: None)
+        """Run a lab in this kernel. Re-raises the lab's error, and raises LabError if the kernel fails.
+
+        An interrupt kills the kernel, because its next job would have to wait for the abandoned lab.
+        """
+        try:
+            self.submit(plan, options, emit).wait(lambda: None)
+        except KeyboardInterrupt:
+            with suppress(OSError):
+                os.killpg(self._process.pid, signal.SIGKILL)
+                self._console.unlink()
+            raise
+
+    @property
+    def is_abandoned(self) -> bool:
+        """Whether any process has killed or removed this kernel. Its console file then no longer exists."""
+        return not self._console.exists()
 
     def submit(self, plan: Plan, options: Options, emit: Emit) -> RunningJob:
         """Submit a lab to the kernel as a job. The caller must hold the lock that ``taken`` acquires."""
@@ -233,15 +251,16 @@ def _send_line(process: subprocess.Popen[bytes], line: str) -> None:
     process.stdin.flush()
 
 
-def run(machines: Sequence[GuestKernel], plan: Plan, options: Options, emit: Emit) -> None:
-    """Run a lab in the first guest kernel that becomes free."""
-    while True:
+def run(machines: Sequence[GuestKernel], plan: Plan, options: Options, emit: Emit) -> bool:
+    """Run a lab in the first guest kernel that becomes free. Return False if all of them are abandoned."""
+    while not all(machine.is_abandoned for machine in machines):
         for machine in machines:
             with machine.taken() as free:
-                if free:
+                if free and not machine.is_abandoned:
                     machine.run(plan, options, emit)
-                    return
+                    return True
         time.sleep(_POLL_INTERVAL_S)
+    return False
 
 
 def command(kernel: Path, folder: Path, line: int | None = None) -> tuple[str, ...]:

@@ -8,6 +8,7 @@ exit.
 from __future__ import annotations
 
 import signal
+from functools import partial
 from pathlib import Path
 
 from multicast_harness._internal.analysis.observations.model import Remark, ToolCrashed
@@ -92,13 +93,13 @@ class InstalledProbe:
             if self._is_service:
                 run_below_lab(self._process.pid)
 
-    def interrupt(self) -> None:
+    def interrupt(self, timeout_s: float = EXIT_TIMEOUT_S) -> None:
         """Send SIGINT, and kill the program if it does not exit. Only the first call has an effect."""
         if self._process is None or self.has_ended or self._is_interrupted:
             return
         self._is_interrupted = True
         self._process.interrupt()
-        self._loop.call_at(self._loop.now() + EXIT_TIMEOUT_S, self._kill_if_running)
+        self._loop.call_at(self._loop.now() + timeout_s, partial(self._kill_if_running, timeout_s))
 
     def kill(self) -> None:
         """End the program without letting it send or print anything."""
@@ -116,11 +117,11 @@ class InstalledProbe:
         if self._process is not None and self._hosted.pauses:
             self._process.signal_group(signal.SIGSTOP if paused else signal.SIGCONT)
 
-    def _kill_if_running(self) -> None:
+    def _kill_if_running(self, timeout_s: float) -> None:
         if self._process is not None and self._process.status is None:
             text = (
                 f"killed {self._name} on {self._hosted.host} because it did not exit within "
-                f"{EXIT_TIMEOUT_S:g} s of SIGINT"
+                f"{timeout_s:g} s of SIGINT"
             )
             self._emit(Remark(at_s=self._clock.now(), text=text))
             self._process.kill()

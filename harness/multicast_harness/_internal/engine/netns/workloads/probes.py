@@ -35,12 +35,14 @@ from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
-from multicast_harness._internal.plan.types.outages import find_outages, is_running
+from multicast_harness._internal.plan.types.outages import RESTART_S, find_outages, is_running
 from multicast_harness._internal.plan.types.tools import PlanTool
 
 _BIND_TIMEOUT_S = 20.0
 """How long an installed server may take to open its port on a busy host."""
 _KILL_TIMEOUT_S = 1.0
+_RESTART_EXIT_S = RESTART_S - 0.1
+"""How long corosync may take to exit for a restart. Its ports must be free when its successor starts."""
 _LISTENER_GRACE_S = 1.5
 """The time, in seconds, that mcfirst is given to exit by itself after the scenario has ended.
 
@@ -162,10 +164,15 @@ class Probes:
             self._loop.call_at(due_s, partial(self._begin, [part for _, part in parts]))
             self._loop.call_at(due_s, partial(self.early_joins.release, start_s))
         outages = find_outages(plan.actions)
+        restarts = {
+            (step.target, step.at_s) for step in plan.actions if step.kind is ActionKind.RESTART_COROSYNC
+        }
         for hosted, part in _in_stop_order(entries):
             is_stopped = not is_running(outages, hosted.host, hosted.stop_s)
             if hosted.killed:
                 self._loop.call_at(self._clock.real(hosted.stop_s) + _AFTER_STEPS_S / 2, part.kill)
+            elif isinstance(part, InstalledProbe) and (hosted.host, hosted.stop_s) in restarts:
+                self._loop.call_at(self._clock.real(hosted.stop_s), partial(part.interrupt, _RESTART_EXIT_S))
             elif is_stopped or (
                 hosted.role is not ProgramRole.LISTENER and hosted.stop_s < self._plan.duration_s
             ):
