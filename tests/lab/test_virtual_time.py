@@ -270,6 +270,7 @@ def test_timed_out_lab_is_terminated_and_next_lab_runs(tmp_path, monkeypatch):
         following = pool.wait("next")
 
     assert isinstance(slow.error, LabError)
+    assert (slow.is_timed_out, following.is_timed_out) == (True, False)
     assert "the lab timed out after " in str(slow.error)
     assert following.status is Status.PASSED, following
 

@@ -3,6 +3,7 @@
 import json
 
 import pytest
+from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.engine.common.corosync_config import node_files
 from multicast_harness._internal.engine.common.corosync_log import CorosyncLines
 from multicast_harness._internal.engine.runner import plan_file
@@ -21,7 +22,7 @@ def corosync_conf(totem="", ids=(30, 10, 20), node="name: n{0}\nring0_addr: 10.0
 
 @pytest.fixture
 def plan_of(tmp_path):
-    def build(*files, commands=(), **keys):
+    def build(*files, commands=(), timeline=(), **keys):
         nodes = {
             f"n{n}": {
                 "nics": {f"eth{net}": {"on": "sw", "address": f"10.0.{net}.{n}/24"} for net in (0, 1)},
@@ -34,6 +35,7 @@ def plan_of(tmp_path):
             "source": "a test",
             "network": {"switches": {"sw": {"profile": "class-d"}}, "nodes": nodes},
             "traffic": {"ring": {"corosync": "all", "tool": "system", **keys}},
+            "timeline": timeline,
             "expect": [{"cluster": "ring", "at": "10s", "ring": "whole"}],
         }
         path = tmp_path / "a.scenario.yaml"
@@ -118,3 +120,49 @@ def test_duplicate_node_id_stands_for_the_logging_node_if_it_has_that_id(plan_of
     lines.feed(f"application: host {host}")
     (ring,) = lines.feed("notice  [TOTEM ] A new membership (a.5) was formed. Members joined: 10")
     assert ring.members == (member,)
+
+
+def with_device(tls="tls: off"):
+    net = f"net {{\nhost: 10.0.0.3\nport: 5500\nalgorithm: lms\n{tls}\n}}"
+    return {CONFIG: f"{corosync_conf()}quorum {{\ndevice {{\nmodel: net\nvotes: 2\n{net}\n}}\n}}\n"}
+
+
+def replace_config(text):
+    return [{"at": "5s", "linux": {"node": "n1", "files": {CONFIG: text}}}]
+
+
+def test_server_runs_on_the_port_of_any_file_that_has_a_quorum_device(plan_of):
+    plain = {CONFIG: corosync_conf()}
+    plan = plan_of(plain, plain, with_device(), quorum_device="n3")
+    (cluster,) = plan.tools
+    assert (cluster.qnetd_host, cluster.quorum.device.port, plan.assumptions) == ("n3", 5500, ())
+    assert cluster.on("n1").quorum.device is None
+
+
+@pytest.mark.parametrize(
+    ("tls", "keys"), [("tls: off", {}), ("tls: on", {"quorum_device": "n3"}), ("", {"quorum_device": "n3"})]
+)
+def test_quorum_device_needs_a_server_and_no_tls(plan_of, tls, keys):
+    with pytest.raises(ScenarioError, match="quorum device"):
+        plan_of(*[with_device(tls)] * 3, **keys)
+
+
+def test_replaced_file_applies_from_the_time_of_its_step(plan_of):
+    old, new = corosync_conf("config_version: 1"), corosync_conf("config_version: 2")
+    plan = plan_of(*[{CONFIG: old, KEY: "a" * 128}] * 3, timeline=replace_config(new))
+    before, after = (node_files(plan, plan.tools[0], "n1", at_s) for at_s in (4, 5))
+    assert before[CONFIG].startswith(old)
+    assert after[CONFIG].startswith(new)
+    assert (after[KEY], plan.assumptions) == ("a" * 128, ())
+    assert node_files(plan, plan.tools[0], "n2", 5)[CONFIG].startswith(old)
+
+
+def test_unsafe_setting_in_a_replaced_file_is_rejected(plan_of):
+    with pytest.raises(ScenarioError, match="not allowed"):
+        plan_of({}, {}, timeline=replace_config(corosync_conf() + "logging {\nlogfile: /tmp/example\n}"))
+
+
+def test_link_that_a_replaced_file_adds_is_an_assumption(plan_of):
+    new = corosync_conf(node="name: n{0}\nring0_addr: 10.0.0.{0}\nring1_addr: 10.0.1.{0}")
+    plan = plan_of(*[{CONFIG: corosync_conf()}] * 3, timeline=replace_config(new))
+    assert [found.code for found in plan.assumptions] == [AssumptionCode.CLUSTER_SETTING]

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import ClusterFormed, ClusterLost
-from multicast_harness._internal.plan.types.outages import find_outages
+from multicast_harness._internal.plan.types.outages import find_cluster_outages
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 
 Period = tuple[float, float]
@@ -61,12 +61,12 @@ def gaps(periods: Iterable[Period], from_s: float, until_s: float) -> list[Perio
 
 
 def uptime(history: History, cluster: PlanCorosync, node: str) -> list[Period]:
-    """Return the periods in which a node is powered on according to the timeline.
+    """Return the periods in which a node runs its cluster software according to the timeline.
 
     The last period ends at infinity if the node stays on. A node still counts as running after its corosync
     process exits unexpectedly.
     """
-    outages = find_outages(history.plan.actions).get(node, ())
+    outages = find_cluster_outages(history.plan.actions).get(node, ())
     return gaps(((outage.from_s, outage.until_s) for outage in outages), cluster.start_of(node), math.inf)
 
 

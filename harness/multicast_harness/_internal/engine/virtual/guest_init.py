@@ -15,11 +15,12 @@ import sys
 import time
 import traceback
 from dataclasses import replace
+from functools import partial
 from importlib import import_module
 from itertools import count
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.model import VIRTUAL_TIME_BUFFER_S
+from multicast_harness._internal.analysis.observations.model import VIRTUAL_TIME_BUFFER_S, Phase, Record
 from multicast_harness._internal.analysis.observations.record import Recorder
 from multicast_harness._internal.engine.netns import NetnsBackend
 from multicast_harness._internal.engine.virtual.devices import (
@@ -156,10 +157,17 @@ def _run(job: Job) -> HarnessError | None:
                 from multicast_harness._internal.engine.virtual.guest_programs import prepare  # noqa: PLC0415  see serve
 
                 options = prepare(job, options, recorder.flush)
-            NetnsBackend().run(replace(plan, speed=1.0), options, recorder.write)
+            NetnsBackend().run(replace(plan, speed=1.0), options, partial(_record, recorder))
     except HarnessError as broken:
         return broken
     return None
+
+
+def _record(recorder: Recorder, record: Record) -> None:
+    """Write a record. The host sees a new phase at once, so that a timeout names the right phase."""
+    recorder.write(record)
+    if isinstance(record, Phase):
+        recorder.flush()
 
 
 def _reset_state(seed: int, date_s: int) -> None:

@@ -7,11 +7,16 @@ from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, 
 from multicast_harness._internal.plan.steps.changes import Change
 from multicast_harness._internal.plan.steps.power_steps import PowerSteps
 from multicast_harness._internal.plan.types.devices import HostFiles, PlanHost
+from multicast_harness._internal.plan.types.fencing import FencingKind
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import ActionKind
 from multicast_harness._internal.plan.types.tools import PlanTool
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.plan.workloads.corosync_fields import CONFIG_FILE
+
+_WATCHDOG_STOPS = (
+    "this step also stops the node's watchdog, which stays active if only corosync is restarted on Proxmox VE"
+)
 
 
 class ClusterSteps:
@@ -44,6 +49,8 @@ class ClusterSteps:
             if isinstance(tool, PlanCorosync) and tool.start_of(host) <= at_s < tool.stop_s:
                 text = f"restart corosync on {host}"
                 changes[host] = Change(kind=ActionKind.RESTART_COROSYNC, text=text, target=host)
+                if tool.fencing is not None and tool.fencing.kind is FencingKind.PROXMOX:
+                    self._mistakes.assume(loc, AssumptionCode.CLUSTER_SETTING, _WATCHDOG_STOPS)
         if not changes:
             self._mistakes.add(loc, f"{node} does not run corosync at that time")
         return tuple(changes.values())

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from multicast_harness._internal.engine.netns.network.limits import refusals
 from multicast_harness._internal.plan.live_steps import StepError
-from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.types.model import ActionKind, Plan
 
 
 def check_live_plan(built: Plan, plan: Plan, delays_hint: str, *, virtual_time: bool = False) -> None:
@@ -20,6 +20,8 @@ def check_live_plan(built: Plan, plan: Plan, delays_hint: str, *, virtual_time: 
         raise StepError(
             "a running lab cannot add steps for programs; use mcast exec, or edit the scenario file"
         )
+    if _count_restarts(plan) > _count_restarts(built):
+        raise StepError("a running lab cannot restart corosync; add the step to the scenario file")
     if missing := set(plan.relayed) - set(built.relayed):
         first, second = min(missing, key=str)
         raise StepError(
@@ -34,3 +36,7 @@ def check_live_plan(built: Plan, plan: Plan, delays_hint: str, *, virtual_time: 
         raise StepError(
             "this step requires IPv6, but the lab was built without it; add the step to the scenario file"
         )
+
+
+def _count_restarts(plan: Plan) -> int:
+    return sum(action.kind is ActionKind.RESTART_COROSYNC for action in plan.actions)

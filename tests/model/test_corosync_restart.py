@@ -1,0 +1,63 @@
+"""The step that restarts a node's cluster software."""
+
+import pytest
+from multicast_harness._internal.analysis.verdicts.judge import Status, judge_history
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.engine.netns.persistent.live_limits import check_live_plan
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.live_steps import StepError
+from multicast_harness._internal.plan.types.model import ActionKind
+from predicted import history_of, plan_of
+
+SCENARIO = """
+    scenario: restart
+    source: made for this test
+    duration: 30s
+    network:
+      switches: {{sw: {{profile: class-d}}}}
+      nodes: {{n: {{count: 3, on: sw}}, other: {{on: sw}}}}
+    traffic:
+      ring: {{corosync: n, transport: {transport}, fencing: {fencing}}}
+    timeline: [{steps}]
+    expect:
+      - {{cluster: ring, at: 11.5s, ring: whole}}
+      - {{cluster: ring, at: 11.5s, quorate: all}}
+      - {{cluster: ring, at: 11.5s, ring: {{n1: [n2]}}, quorate: [n1, n2]}}
+      - {{cluster: ring, at: 29s, ring: whole, quorate: all, fenced: []}}
+      - {{cluster: ring, at: 29s, since: 20s, longest_pause: {{at_most: 3s}}}}
+"""
+
+
+def plan(folder, steps="{at: 10s, restart_corosync: n3}", transport="udpu", fencing="pacemaker"):
+    return plan_of(folder, SCENARIO.format(steps=steps, transport=transport, fencing=fencing))
+
+
+@pytest.mark.parametrize("transport", ["udp", "udpu", "knet"])
+def test_node_is_missing_during_its_restart_and_rejoins_without_being_fenced(tmp_path, transport):
+    made = plan(tmp_path, transport=transport)
+    assert [action.kind for action in made.actions] == [ActionKind.RESTART_COROSYNC]
+    statuses = [verdict.status for verdict in judge_history(history_of(made), made.expectations)]
+    assert statuses == [Status.FAILED] * 2 + [Status.PASSED] * 3
+
+
+def test_crash_during_a_restart_keeps_the_node_down(tmp_path):
+    made = plan(tmp_path, "{at: 10s, restart_corosync: n3}, {at: 11s, crash: n3}")
+    assert history_of(made).clusters.members(made.tools[0].number, "n1", 29) == ("n1", "n2")
+
+
+def test_stopped_proxmox_watchdog_is_an_assumption(tmp_path):
+    found = plan(tmp_path, fencing="proxmox").assumptions
+    assert AssumptionCode.CLUSTER_SETTING in {assumption.code for assumption in found}
+
+
+@pytest.mark.parametrize(
+    ("first", "node"), [("pause", "n3"), ("crash", "n3"), ("pause", "other"), ("pause", "n9")]
+)
+def test_restart_needs_a_running_cluster_node(tmp_path, first, node):
+    with pytest.raises(ScenarioError, match=node):
+        plan(tmp_path, f"{{at: 5s, {first}: n3}}, {{at: 10s, restart_corosync: {node}}}")
+
+
+def test_running_lab_rejects_an_added_restart(tmp_path):
+    with pytest.raises(StepError):
+        check_live_plan(plan(tmp_path, ""), plan(tmp_path), "")
