@@ -87,16 +87,21 @@ class ClusterRuns:
         """Cancel the runs that no result depends on."""
         self._runs.close()
 
-    def reproduce(self, resets: Sequence[HostChange], first_senders: Sequence[str]) -> FaultRun:
+    def reproduce(
+        self, resets: Sequence[HostChange], first_senders: Sequence[str], likely_fix: Sequence[HostChange]
+    ) -> FaultRun:
         """Return the run that matches the evidence best, among the ways in which the fault can have begun."""
         runs: list[FaultRun] = []
-        for onsets in self._onsets(tuple(filter(can_revert, resets)), first_senders):
+        for onsets in filter(None, self._onsets(tuple(filter(can_revert, resets)), first_senders)):
             self.start(onsets)
+            if likely_fix and not runs:
+                self._submit(self._scenario(onsets[0]), likely_fix, restarts=True)
             for onset in onsets:
                 runs.append(run := self.run_fault(onset))
                 if not run.is_healthy and not run.differences:
                     return run
-            if (best := min(runs, key=lambda run: run.rank)).is_compatible and not best.is_healthy:
+            best = min(runs, key=lambda run: run.rank)
+            if best.is_compatible and not best.is_healthy and Onset() in (run.scenario.onset for run in runs):
                 break
         return best
 
@@ -136,15 +141,13 @@ class ClusterRuns:
         faulty = tuple(node for node in nodes if any(host == node for host, _ in resets))
         views = {} if self.observed is None else self.observed.views
         alone = tuple(node for node in faulty if node in views and views[node].count == 1)
-        likely = [Onset(healthy=resets), Onset()] if resets else [Onset()]
+        yield [Onset(healthy=resets)]
+        likely = [Onset()] if resets else []
         if alone and len(faulty) > len(alone):  # The other nodes may survive on their tracked connections.
-            likely.insert(
-                1, Onset(healthy=tuple(each for each in resets if each[0] not in alone), late=alone)
-            )
+            likely.insert(0, Onset(healthy=tuple(each for each in resets if each[0] not in alone), late=alone))
         yield likely
         others = [Onset(healthy=resets, forgetful=faulty)] if faulty else []
-        if others := others + [Onset(first_sender=node) for node in first_senders if node in nodes]:
-            yield others
+        yield others + [Onset(first_sender=node) for node in first_senders if node in nodes]
 
     def _scenario(self, onset: Onset) -> ClusterScenario:
         return ClusterScenario(self.replica, onset, is_installed=not self.why_built_in)
@@ -162,9 +165,12 @@ class ClusterRuns:
             bool(self.replica.queriers),
         )
         if job not in self._keys:
-            plan = plan_of(scenario.sections(fix, restarts=restarts), FAULT if fix is None else FIX)
-            key = self._keys[job] = f"run{next(self._numbers)}"
-            self._runs.submit(key, RunRequest(plan=plan, backend=self._backend, parent=self._folder / key))
+            key = f"run{next(self._numbers)}"
+            sections = scenario.sections(fix, restarts=restarts)
+            plan = plan_of(sections, FAULT if fix is None else FIX, self._folder / key)
+            self._keys[job] = key
+            request = RunRequest(plan=plan, backend=self._backend, parent=self._folder / key)
+            self._runs.submit(key, request)
         return self._keys[job]
 
     def _wait(self, key: str) -> tuple[History, Sequence[Record]]:

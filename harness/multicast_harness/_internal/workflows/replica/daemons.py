@@ -22,8 +22,11 @@ _MAX_FIRST_SENDERS = 2
 class Daemon(Protocol):
     """Runs an application in a replica. ``fails`` must be called first."""
 
-    def fails(self, resets: Sequence[HostChange], lost: Sequence[Path]) -> bool:
-        """Return whether the recorded state fails. The ``resets`` bring back its ``lost`` paths."""
+    def fails(self, resets: Sequence[HostChange], lost: Sequence[Path], likely_fix: Sequence[HostChange]) -> bool:
+        """Return whether the recorded state fails. The ``resets`` bring back its ``lost`` paths.
+
+        The test of the ``likely_fix`` may start in the background.
+        """
 
     def heals(self, resets: Sequence[HostChange]) -> bool:
         """Return whether the application works with some changes."""
@@ -38,9 +41,9 @@ class OnlyProbes:
     def __init__(self, trials: Trials) -> None:
         self._trials = trials
 
-    def fails(self, resets: Sequence[HostChange], lost: Sequence[Path]) -> bool:
+    def fails(self, resets: Sequence[HostChange], lost: Sequence[Path], likely_fix: Sequence[HostChange]) -> bool:
         """Return False, because no daemon has failed."""
-        del resets, lost
+        del resets, lost, likely_fix
         return False
 
     def heals(self, resets: Sequence[HostChange]) -> bool:
@@ -58,9 +61,9 @@ class Keepalived(OnlyProbes):
 
     recorded: Observation | None = None
 
-    def fails(self, resets: Sequence[HostChange], lost: Sequence[Path]) -> bool:
+    def fails(self, resets: Sequence[HostChange], lost: Sequence[Path], likely_fix: Sequence[HostChange]) -> bool:
         """Return whether a virtual router fails, if necessary with another first sender."""
-        del resets
+        del resets, likely_fix
         usual = self._trials.first_sender
         for first in (usual, *_unicast_senders(lost)):
             self._trials.first_sender = first
@@ -84,11 +87,11 @@ class Corosync:
         self.fault: FaultRun | None = None
         self.fix: FixRun | None = None
 
-    def fails(self, resets: Sequence[HostChange], lost: Sequence[Path]) -> bool:
+    def fails(self, resets: Sequence[HostChange], lost: Sequence[Path], likely_fix: Sequence[HostChange]) -> bool:
         """Return whether the cluster fails, however the fault has begun."""
         self.runs.lost = lost
         senders = [self._trials.first_sender] if self._trials.first_sender else _unicast_senders(lost)
-        self.fault = self.runs.reproduce(resets, senders)
+        self.fault = self.runs.reproduce(resets, senders, likely_fix)
         return not self.fault.is_healthy
 
     def heals(self, resets: Sequence[HostChange]) -> bool:

@@ -17,6 +17,7 @@ from multicast_harness._internal.workflows.replica.kernel_state.model import (
     Suspect,
 )
 from multicast_harness._internal.workflows.replica.search import smallest_set, without_redundant
+from multicast_harness._internal.workflows.replica.switch_suspects import edits_only
 from multicast_harness._internal.workflows.replica.trials import Trials
 
 _MAX_UNEXPLAINED_PAIRS = 3
@@ -31,7 +32,7 @@ class Findings:
 
     ``lost`` and ``daemon_fails`` describe the replica as it was recorded. ``heals`` is True if resetting all causes
     leaves no fault. ``repairs`` has one change for each cause, and then for each latent setting.
-    ``is_verified`` is True if the repairs healed the running replica without loss or side effects.
+    ``is_verified`` is True if the repairs healed the running replica, without side effects.
     ``doubts`` explains what failed when the repairs were tested.
     """
 
@@ -86,13 +87,14 @@ class Experiments:
         lost = self._trials.lost((), self._paths)
         findings.lost = tuple(path for path in self._paths if path in lost)
         findings.heals = self._explain_lost_paths(findings.causes)
-        findings.repairs = self._repairs_for_probes()
-        self._on_progress(f"running {self._trials.application.name} in the replica")
-        findings.daemon_fails = self._daemon.fails(_resets(findings.causes), findings.lost)
+        resets = _resets(findings.causes)
         if findings.causes and findings.heals:
             self._explain_other_orders()
-            findings.repairs = self._repairs_for_probes()
-            self._drop_covered_repairs()
+        findings.repairs = self._repairs_for_probes()
+        self._drop_covered_repairs()
+        self._on_progress(f"running {self._trials.application.name} in the replica")
+        likely_fix = findings.changes if findings.heals else []
+        findings.daemon_fails = self._daemon.fails(resets, findings.lost, likely_fix)
         if findings.daemon_fails:
             self._explain_daemon()
         if findings.causes and findings.heals:
@@ -135,8 +137,12 @@ class Experiments:
             # Probes do not read the daemon's files, so these files are now the most likely cause.
             others = [suspect for suspect in self._ranked(self._trials.hosts) if suspect not in found]
             others.sort(key=lambda suspect: suspect.state_class is not StateClass.FILE)
-            more = smallest_set(others, lambda tried: self._heals_daemon([*found, *tried]), _group)
-            more = more or self._heal_on_switches(lambda tried: self._heals_daemon([*found, *tried]))
+
+            def heals(tried: Sequence[Suspect]) -> bool:
+                return self._heals_daemon([*found, *tried])
+
+            more = smallest_set(others, heals) or self._heal_on_switches(heals, self._paths)
+            more = more or smallest_set(others, heals, _group)
             if more is None:
                 return
             found = [*found, *more]
@@ -242,12 +248,18 @@ class Experiments:
             )
             return not self._trials.lost(_resets([*known, *tried]), paths, hosts)
 
-        return smallest_set(suspects, heals, _group) or self._heal_on_switches(heals)
+        # The search among groups of suspects is slow and rarely needed, so it comes last.
+        found = smallest_set(suspects, heals) or self._heal_on_switches(heals, paths)
+        return found or smallest_set(suspects, heals, _group)
 
-    def _heal_on_switches(self, heals: Callable[[Sequence[Suspect]], bool]) -> list[Suspect] | None:
+    def _heal_on_switches(
+        self, heals: Callable[[Sequence[Suspect]], bool], paths: Sequence[Path]
+    ) -> list[Suspect] | None:
         """Try the changes to the switches singly and in pairs, because many of them exclude each other."""
         known = self.findings.culprits
         suspects = [s for s in self._suspects if s.state_class is StateClass.SWITCH and s not in known]
+        others = self._trials.replica.network.ports_without(paths)
+        suspects = [s for s in suspects if not edits_only(s, others)]
         sets = (*combinations(suspects, 1), *combinations(suspects[:_MAX_SWITCH_PAIRS], 2))
         return next((list(tried) for tried in sets if heals(tried)), None)
 

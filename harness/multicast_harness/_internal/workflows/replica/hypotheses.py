@@ -67,7 +67,11 @@ class Hypothesis:
             return False
         if self.kind in {Kind.PAUSED_NODE, Kind.FOREIGN_DEVICE}:
             return True
-        return all(self.delivery_in(direction) is seen for direction, seen in observed.directions.items())
+        if self.kind is Kind.RANDOM_LOSS and Delivery.ALL in self.delivery and not observed.directions:
+            return False  # Loss in both directions stands for all three cases.
+        # A rate limit drops small packets too while the link is busy.
+        tolerated = Delivery.SOME if self.kind is Kind.RATE_LIMIT else None
+        return all(seen in {self.delivery_in(each), tolerated} for each, seen in observed.directions.items())
 
 
 def list_hypotheses(

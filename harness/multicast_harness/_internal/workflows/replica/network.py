@@ -7,6 +7,7 @@ from copy import deepcopy
 from ipaddress import IPv6Address
 from typing import Any
 
+from multicast_harness._internal.engine.netns.replica.paths import Path
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.scenario.values import LARGEST_MTU
 from multicast_harness._internal.workflows.replica.application import Application
@@ -72,6 +73,12 @@ class ReplicaNetwork:
         """Return both ends of each cable that connects a node to a link, starting with the node's end."""
         adapters = self.segments.link_adapters.get((host, link), ())
         return [(f"{host}.{name}", self._nics[host][name]["on"]) for name in adapters]
+
+    def ports_without(self, paths: Sequence[Path]) -> set[tuple[str, str]]:
+        """Return the switch ports of the nodes that none of some paths uses."""
+        used = {(host, path.link) for path in paths for host in (path.sender, path.receiver)}
+        ports = {end for attachment in self._attachments.values() for end in attachment.ends}
+        return ports.difference(*(self._attachments[key].ends for key in used & self._attachments.keys()))
 
     def attachment_point(self, link: int) -> _Section:
         """Return the settings of an interface that connects a further host to a link."""
@@ -184,7 +191,7 @@ class ReplicaNetwork:
         for nic in self._nics[self.router.name].values():
             for link in self.imported_links:
                 if nic["on"] == _stand_in_name(self.segments.of_link[link]):
-                    nic |= self.attachment_point(link)
+                    nic.update(self.attachment_point(link))
 
 
 def _stand_in_name(segment: int) -> str:

@@ -10,7 +10,9 @@ _FIRST_PREFIX, _GROWTH = 2, 4
 
 
 def smallest_set(
-    items: Sequence[_Item], heals: Callable[[Sequence[_Item]], bool], group_of: Callable[[_Item], Hashable]
+    items: Sequence[_Item],
+    heals: Callable[[Sequence[_Item]], bool],
+    group_of: Callable[[_Item], Hashable] = lambda _: None,
 ) -> list[_Item] | None:
     """Return a set of items that heals, from which no item can be removed. Earlier items are preferred.
 

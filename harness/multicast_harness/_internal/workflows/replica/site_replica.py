@@ -11,6 +11,7 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.files import write_atomically
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.loader import load
@@ -137,7 +138,7 @@ class SiteReplica:
                 f"for it, with the VLAN, MTU and corosync files of {application.model}"
             )
         if (server := application.quorum_server) is not None and server.is_stand_in:
-            yield f"there is no archive from the quorum server, so a host with {server.address} stands in for it"
+            yield f"there is no archive from the quorum server, so {server.name} stands in for it"
         if network.router is not None:
             yield "a router without any filter connects the subnets, instead of the real gateways"
         for host, adapter in network.segments.looping:
@@ -147,7 +148,8 @@ class SiteReplica:
             yield f"all paths are probed, but {application.name} runs only on {names}"
         size = len(application.cluster.nodes) if application.cluster is not None else 0
         if size > len(application.addresses):
-            yield f"{size - len(application.addresses)} of the cluster's {size} nodes are missing from the replica"
+            absent = size - len(application.addresses)
+            yield f"{absent} of the cluster's {size} nodes are missing from the replica"
 
 
 def build_replica(
@@ -174,17 +176,26 @@ def build_replica(
     network = ReplicaNetwork(hosts, application, imported)
     suspects = []
     for host in recorded:
-        for suspect in host.suspects:
-            # The configuration of the switch is the cause if it has taken an adapter's carrier away.
-            if not any(network.is_shut_down((suspect.host, name)) for name in suspect.reset.connects):
-                suspects.append(suspect)
+        suspects += (suspect for suspect in host.suspects if not _is_shut_down(suspect, network))
     suspects += switch_suspects(network.imported) if network.imported else ()
     hosts += filter(None, [network.router])
     states = {host.name: replace(host, steps=(_KERNEL_DEFAULTS, *host.steps)) for host in hosts}
     return SiteReplica(hosts=states, application=application, network=network, suspects=suspects)
 
 
-def plan_of(scenario: dict[str, Any], variant: str = "") -> Plan:
-    """Return the plan of a scenario's only variant, or of the named one. Raises ScenarioError."""
-    loaded = load(Path("replica.scenario.yaml"), text=dump_scenario(scenario))
+def _is_shut_down(suspect: Suspect, network: ReplicaNetwork) -> bool:
+    """Return whether a suspect is a missing carrier that the configuration of a switch explains."""
+    return any(network.is_shut_down((suspect.host, name)) for name in suspect.reset.connects)
+
+
+def plan_of(scenario: dict[str, Any], variant: str = "", folder: Path | None = None) -> Plan:
+    """Return the plan of a scenario's only variant, or of the named one. Raises ScenarioError.
+
+    A lab needs the scenario's file, which is written if a ``folder`` is given.
+    """
+    file, text = (folder or Path()) / f"replica-{variant}.scenario.yaml", dump_scenario(scenario)
+    if folder is not None:
+        folder.mkdir(exist_ok=True)
+        write_atomically(file, text)
+    loaded = load(file, text=text)
     return build(loaded.variant(variant) if variant else loaded.variants[0])

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -26,6 +26,13 @@ def switch_suspects(imported: ImportedSwitches) -> Iterator[Suspect]:
         )
         if is_on_switches and candidate.risk is not Risk.MUCH:
             yield _suspect(candidate, switches[places[0][2]], places)
+
+
+def edits_only(suspect: Suspect, ports: Collection[tuple[str, str]]) -> bool:
+    """Return whether the reset of a switch setting changes nothing but some ports."""
+    assert suspect.reset.on_switch is not None
+    places = (place for place, _ in suspect.reset.on_switch.changes)
+    return all(place[3] == "ports" and (place[2], place[4]) in ports for place in places)
 
 
 def apply_candidate(network: dict[str, Any], candidate: CandidateChange) -> None:

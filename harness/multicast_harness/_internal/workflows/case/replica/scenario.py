@@ -154,7 +154,7 @@ def _check(sections: Section, backend: str) -> None:
     with tempfile.TemporaryDirectory(prefix="mcast-replica-") as folder, Runs() as runs:
         for variant in (FAULT, FIX):
             runs.submit(
-                variant, RunRequest(plan=plan_of(sections, variant), backend=backend, parent=Path(folder))
+                variant, RunRequest(plan=plan_of(sections, variant, Path(folder)), backend=backend, parent=Path(folder))
             )
         for variant in (FAULT, FIX):
             outcome = runs.wait(variant)
