@@ -3,6 +3,7 @@
 from pathlib import Path
 
 import pytest
+from multicast_harness._internal.engine.runner.scenario_copy import scenario_copy
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.plan.live_steps import LiveScenario
@@ -73,3 +74,9 @@ def test_error_points_to_the_invalid_line(old, new, line, quoted):
         build_all(FILE, text=SCENARIO.replace(old, new))
     assert {problem.line for problem in raised.value.problems} == {line}
     assert quoted in raised.value.problems[0].message
+
+
+def test_copy_in_the_run_folder_omits_the_key_in_a_state(tmp_path):
+    file = tmp_path / FILE
+    file.write_text(SCENARIO.replace("/etc/hostname: second", "/etc/corosync/authkey: s3cr3t"))
+    assert b"s3cr3t" not in scenario_copy(file)

@@ -20,7 +20,7 @@ from multicast_harness._internal.secrets import HIDDEN, redact, redact_command, 
 if TYPE_CHECKING:
     import yaml
 
-_MAY_EMBED = re.compile(r"""config["']?\s*:|<cluster\b|<fence|(?:programs|linux)["']?\s*:""")
+_MAY_EMBED = re.compile(r"""config["']?\s*:|<cluster\b|<fence|(?:programs|linux|linux_states)["']?\s*:""")
 _CONFIGURATION = re.compile(r"<cluster[\s>]|<fencedevice|^[ \t]*totem[ \t:]*\{[ \t\r]*$", re.MULTILINE)
 _COMMENT = re.compile(r"#([^\n]*)")
 _OMITTED = b"# The scenario was not copied, because its secrets could not be removed.\n"
@@ -66,12 +66,13 @@ def _program_secrets(scenario: yaml.Node | None) -> Iterator[tuple[int, str]]:
 
 
 def _file_secrets(scenario: yaml.Node | None) -> Iterator[tuple[int, str]]:
-    """Yield the end position and the replacement of each file in a ``linux`` section or step."""
+    """Yield the end position and the replacement of each file in a ``linux`` section, step or named state."""
     parts = (scenario, *_values(*_values(scenario, key="variants")))
     hosts = _values(*_values(*_values(*parts, key="network")))
     timelines = (timeline for timeline in _values(*parts, key="timeline") if timeline.id == "sequence")
     steps = (step for timeline in timelines for step in timeline.value)
-    for files in _values(*_values(*hosts, *steps, key="linux"), key="files"):
+    states = _values(*_values(scenario, key="linux_states"))
+    for files in _values(*_values(*hosts, *steps, key="linux"), *states, key="files"):
         for path, content in files.value if files.id == "mapping" else ():
             if content.id == "scalar" and not content.tag.endswith(":null"):
                 yield content.end_mark.index, redact_file(str(path.value), content.value)
