@@ -11,6 +11,7 @@ from multicast_harness._internal.plan.types.fencing import FencingKind
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import ActionKind
 from multicast_harness._internal.plan.types.tools import PlanTool
+from multicast_harness._internal.plan.workloads import corosync_files
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.plan.workloads.corosync_fields import CONFIG_FILE
 
@@ -64,8 +65,6 @@ class ClusterSteps:
                 message = f"{tool.name} reads the files of {node} only once; set them on the node instead"
                 self._mistakes.add(loc, message, key=True)
             return
-        from multicast_harness._internal.plan.workloads import corosync_files  # noqa: PLC0415  labs do not need the config parsers
-
         if (text := dict(files).get(CONFIG_FILE)) is None:
             return
         for cluster in clusters:

@@ -5,6 +5,8 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 from dataclasses import replace
+from functools import cached_property
+from typing import TYPE_CHECKING
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.net.protocols.dialect import Dialect
@@ -15,7 +17,6 @@ from multicast_harness._internal.plan.settings.linux import read_linux
 from multicast_harness._internal.plan.steps.bond_actions import bond_actions
 from multicast_harness._internal.plan.steps.cable_steps import LinkSteps
 from multicast_harness._internal.plan.steps.changes import Change
-from multicast_harness._internal.plan.steps.cluster_steps import ClusterSteps
 from multicast_harness._internal.plan.steps.forged_packets import Devices, macs, read_forge
 from multicast_harness._internal.plan.steps.late_start import StartupStep
 from multicast_harness._internal.plan.steps.no_ops import NoOpDetector
@@ -39,6 +40,9 @@ from multicast_harness._internal.scenario.sections.programs import ProgramTarget
 from multicast_harness._internal.scenario.sections.switch_tree import TreeMode
 from multicast_harness._internal.scenario.sections.timeline import Membership, SetSwitch, Step
 from multicast_harness._internal.scenario.source.duration import text as seconds
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.plan.steps.cluster_steps import ClusterSteps
 
 _RAPID_CONVERGENCE = "RSTP is assumed to converge immediately, but real switches can need several seconds"
 
@@ -78,7 +82,6 @@ class Timeline:
         self._switches = SwitchSteps(names, network, self._idle, mistakes)
         self._cables = LinkSteps(names, network, self._idle, mistakes)
         self._power = PowerSteps(names, self._cables, self._switches, mistakes)
-        self._clusters = ClusterSteps(names, network.hosts, streams.tools, self._power, mistakes)
         self._partitions = PartitionSteps(names, streams.tools, mistakes)
         self.leavers: set[tuple[str, int]] = set()
         """A (node, stream number) pair for every step in the timeline that leaves a group."""
@@ -139,6 +142,14 @@ class Timeline:
         )
         merged = with_port_delays(sorted(actions, key=lambda action: action.at_s), self._network)
         return tuple(action for action in merged if end_s is None or action.at_s <= end_s)
+
+    @cached_property
+    def _clusters(self) -> ClusterSteps:
+        from multicast_harness._internal.plan.steps.cluster_steps import ClusterSteps  # noqa: PLC0415  most scenarios have no cluster
+
+        return ClusterSteps(
+            self._names, self._network.hosts, self._streams.tools, self._power, self._mistakes
+        )
 
     def _aggregate_actions(self, at_s: float, variant: LoadedVariant) -> Iterator[Action]:
         """Yield the actions, due by ``at_s``, that link aggregates take after member links fail
