@@ -9,17 +9,22 @@ import shlex
 import shutil
 import sys
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
-from dataclasses import asdict, replace
+from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from random import Random
+from typing import Any
 
 from benchmarks.accuracy.diagnosis_cases.lab import LabError
 from benchmarks.accuracy.replica_cases.grammar import KINDS, READ_AT_START, draw_change, shuffle_kinds
-from benchmarks.accuracy.replica_cases.lab import Lab, Node
-from benchmarks.accuracy.replica_cases.sites import Site, generate_site
+from benchmarks.accuracy.replica_cases.lab import Lab, Node, Outage
+from benchmarks.accuracy.replica_cases.outside_faults import OUTSIDE_KINDS, Target
+from benchmarks.accuracy.replica_cases.plans import HEALTHY, HOST, build_site, get_kind
+from benchmarks.accuracy.replica_cases.sites import FOREIGN_HOST, Site
+from benchmarks.accuracy.replica_cases.switch_files import format_configuration
+from benchmarks.accuracy.replica_cases.tracked_faults import TRACKED, draw_tracked_fault
 from benchmarks.accuracy.replica_cases.values import Change
 
 MCAST = str(Path(sys.executable).with_name("mcast"))
@@ -28,6 +33,7 @@ _SCREENING_TOKEN_MS, _SCREENING_S = 600, 1.5
 _BATCH_SIZES = (1, 1, 1, 1, 1, 1, 2, 2, 2, 3, 3, 4, 4, 6, 8, 12, 16, 24, 32, 48)
 _MAX_SUSPECTS, _MAX_REBUILDS, _MAX_PAUSED_LABS, _ATTEMPTS = 4, 16, 6, 3
 _PAIR_SHARE, _RESTART_SHARE = 0.15, 0.3
+MEMBERSHIP_TIMEOUT_S = 270
 _LIST_RULES = "nft list ruleset; for tool in iptables ip6tables; do $tool{suffix}-save; done"
 _NOT_A_RULE = re.compile(r"(table|chain|set|type|flags|elements) |[#*:}]|COMMIT|$")
 
@@ -36,9 +42,33 @@ class PauseError(LabError):
     """The host's load disturbed a lab, which can be repeated with the same changes."""
 
 
-def is_healthy_seed(seed: int) -> bool:
-    """Return whether a seed gets only harmless changes. Any 130 consecutive seeds include 30 such seeds."""
-    return seed % 13 in (0, 4, 8)
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Case:
+    """Everything that is needed to build a lab and to break it."""
+
+    site: Site
+    kind: str
+    harmless: Sequence[Change]
+    faults: Sequence[Change]
+    restart: bool = False
+
+    @classmethod
+    def from_truth(cls, truth: Mapping[str, Any]) -> Case:
+        return cls(
+            site=build_site(truth),
+            kind=get_kind(truth),
+            harmless=[Change(**change) for change in truth["harmless"]],
+            faults=[Change(**change) for change in truth["faults"]],
+            restart=truth["restart"],
+        )
+
+    @property
+    def patience(self) -> int:
+        return 3 if self.kind in OUTSIDE_KINDS and OUTSIDE_KINDS[self.kind].is_intermittent else 1
+
+    @property
+    def paused_nodes(self) -> list[str]:
+        return [fault.host for fault in self.faults if fault.kind == "paused-node"]
 
 
 def normalise_rule(text: str) -> str:
@@ -63,23 +93,29 @@ def apply_all(lab: Lab, changes: Sequence[Change], *, identify: bool = False) ->
     for change in changes:
         # The accept rules that come with a drop policy do not identify it.
         sets_policy = any("policy" in identifier for identifier in change.identifiers)
-        is_listed = identify and "firewall" in KINDS[change.kind].classes and not sets_policy
+        is_firewall = change.kind in KINDS and "firewall" in KINDS[change.kind].classes
+        is_listed = identify and is_firewall and not sets_policy
         before = _list_rules(lab, change.host) if is_listed else set()
         if not lab.apply(change):
-            raise LabError(f"a change was rejected on {change.host}: {'; '.join(change.commands)}")
+            raise LabError(f"a change was rejected on {change.host}: {lab.last_rejection}")
         added = sorted(_list_rules(lab, change.host) - before) if is_listed else []
         rules = [[rule] for rule in added if [rule] not in change.identifiers]
         applied.append(replace(change, identifiers=[*change.identifiers, *rules]))
     return applied
 
 
-def await_outage(lab: Lab, faults: Sequence[Change], *, restart: bool) -> str:
-    """Let applied changes take effect. Return the persistent outage, or "" if there is none."""
-    lab.expire_caches()
-    if restart:
-        lab.restart(sorted({fault.host for fault in faults}))
+def await_outage(lab: Lab, case: Case) -> Outage | None:
+    """Let the applied faults of a case take effect, and return the outage if it persists."""
+    if case.kind == HOST:
+        lab.expire_caches()
+        lab.restart(sorted({fault.host for fault in case.faults if case.restart}))
+    elif case.kind == TRACKED:
+        time.sleep(2)
+        lab.restart([case.faults[0].host], as_reboot=True)
+    else:
+        time.sleep(OUTSIDE_KINDS[case.kind].delay_s)
     time.sleep(2 + 2 * lab.token_s)
-    return lab.observe_outage(2)
+    return lab.observe_outage(2, case.patience)
 
 
 def _causes_outage(site: Site, background: Sequence[Change], fault: Change, *, restart: bool) -> bool:
@@ -87,13 +123,15 @@ def _causes_outage(site: Site, background: Sequence[Change], fault: Change, *, r
         if not (all(map(lab.apply, background)) and lab.start() and lab.apply(fault)):
             _log("could not test:", [fault])
             return False
-        outage = await_outage(lab, [fault], restart=restart)
-        _log(f"{outage or 'no outage'}{' (paused)' * lab.was_paused()}:", [fault])
+        outage = await_outage(
+            lab, Case(site=site, kind=HOST, harmless=background, faults=[fault], restart=restart)
+        )
+        _log(f"{outage.text if outage else 'no outage'}{' (paused)' * lab.was_paused()}:", [fault])
         return bool(outage) and not lab.was_paused()
 
 
 def _open_screening_lab(site: Site) -> Lab:
-    return Lab(replace(site, token_ms=_SCREENING_TOKEN_MS, holds_token_early=True))
+    return Lab(replace(site, token_ms=_SCREENING_TOKEN_MS, holds_token_early=True, message_size=3000))
 
 
 def _disturbs(lab: Lab) -> bool:
@@ -149,9 +187,15 @@ def _find_faults(site: Site, count: int, rng: Random, *, restart: bool) -> list[
     raise LabError("no harmful change was found")
 
 
-def _find_harmless_changes(site: Site, rng: Random) -> list[Change]:
-    """Return two to four changes per node with which a cluster starts and runs without trouble."""
-    wanted = [node for node in range(len(site.nodes)) for _ in range(rng.randint(2, 4))]
+def _find_harmless_changes(site: Site, kind: str, rng: Random) -> list[Change]:
+    """Return a few changes per node with which a cluster starts and runs without trouble."""
+    # A change that drops IGMP would pass this short test.
+    if site.has_querier:
+        return []
+    limits = (2, 4) if kind in (HEALTHY, HOST) and not site.needs_guest_kernel else (1, 2)
+    wanted: list[int] = []
+    for node in range(len(site.nodes)):
+        wanted += [node] * rng.randint(*limits)
     rng.shuffle(wanted)
     changes: list[Change] = []
     for _ in range(_MAX_REBUILDS + 2 * len(site.nodes)):
@@ -161,9 +205,9 @@ def _find_harmless_changes(site: Site, rng: Random) -> list[Change]:
                 del changes[-2:]
                 continue
             while len(changes) < len(wanted):
-                kind = shuffle_kinds(rng)[0]
-                change = draw_change(site, wanted[len(changes)], kind, rng)
-                if change is None or kind == READ_AT_START or not lab.apply(change):
+                tool = shuffle_kinds(rng)[0]
+                change = draw_change(site, wanted[len(changes)], tool, rng)
+                if change is None or tool == READ_AT_START or not lab.apply(change):
                     continue
                 if _disturbs(lab):
                     break
@@ -181,91 +225,117 @@ def _collect(node: Node, folder: Path) -> None:
     shutil.copyfile(archive, folder / archive.name)
 
 
-def _reject_pauses(lab: Lab) -> None:
+def _write_input(lab: Lab, folder: Path) -> None:
+    shutil.rmtree(folder, ignore_errors=True)
+    folder.mkdir()
+    hosts = [host for name, host in lab.hosts.items() if name != FOREIGN_HOST]
+    with ThreadPoolExecutor(min(len(hosts), 5)) as pool:
+        list(pool.map(lambda host: _collect(host, folder), hosts))
+    if lab.site.shows_configuration:
+        for name, switch in lab.switches.items():
+            (folder / f"{name}.cfg").write_text(format_configuration(switch))
+
+
+def _reject_pauses(lab: Lab, ignored: Sequence[str] = ()) -> None:
     # Even a pause during startup would appear in the archives, as evidence of a fault that is not labelled.
-    if lab.was_paused(include_startup=True):
+    if lab.was_paused(include_startup=True, ignored=ignored):
         raise PauseError("the host's load paused corosync")
 
 
-def _record_once(
-    site: Site, harmless: list[Change], faults: list[Change], folder: Path, *, restart: bool
-) -> dict:
+def _record_once(case: Case, folder: Path) -> dict:
     """Build the final lab and collect its archives. Its healthy phase is the control for the faults."""
+    site = case.site
     with Lab(site, lock_memory=True) as lab:
-        harmless = apply_all(lab, harmless, identify=True)
+        harmless = apply_all(lab, case.harmless, identify=True)
         has_formed = lab.start()
         _reject_pauses(lab)
         if not has_formed:
             raise LabError("the cluster did not form with the harmless changes")
         lab.expire_caches()
-        if not lab.stays_healthy(8 if faults else 20):
+        healthy_s = MEMBERSHIP_TIMEOUT_S if site.has_querier else 20
+        if not lab.stays_healthy(12 if case.faults else healthy_s):
             raise LabError("the harmless changes disturbed the cluster")
-        faults = apply_all(lab, faults, identify=True)
-        if faults and not await_outage(lab, faults, restart=restart):
-            commands = "; ".join(command for fault in faults for command in fault.commands)
+        faults = apply_all(lab, case.faults, identify=True)
+        before = await_outage(lab, case) if faults else None
+        if faults and not before:
+            commands = "; ".join(fault.summary or "; ".join(fault.commands) for fault in faults)
             raise LabError(f"no effect together with the harmless changes: {commands}")
-        shutil.rmtree(folder, ignore_errors=True)
-        folder.mkdir()
-        with ThreadPoolExecutor(min(len(site.nodes), 5)) as pool:
-            list(pool.map(lambda node: _collect(node, folder), lab.nodes.values()))
-        outage = lab.observe_outage(1) if faults else ""
-        if not (outage if faults else lab.stays_healthy(2)):
+        _write_input(lab, folder)
+        after = lab.observe_outage(1, case.patience) if faults else None
+        if not (after if faults else lab.stays_healthy(2)):
             raise LabError("the state of the cluster changed during the collection")
-        _reject_pauses(lab)
+        _reject_pauses(lab, case.paused_nodes)
     return {
-        "seed": site.seed,
         "site": site.describe(),
-        "node_count": len(site.nodes),
         "kernel": os.uname().release,
-        "outage": outage,
-        "restart": restart,
+        "outage": after.text if after else "",
+        "symptoms": sorted(before.symptoms | after.symptoms) if before and after else [],
+        "restart": case.restart,
         "faults": [asdict(change) for change in faults],
         "harmless": [asdict(change) for change in harmless],
     }
 
 
-def _record(site: Site, harmless: list[Change], faults: list[Change], folder: Path, *, restart: bool) -> dict:
+def _record(case: Case, folder: Path) -> dict:
     for _ in range(_MAX_PAUSED_LABS):
         with suppress(PauseError):
-            return _record_once(site, harmless, faults, folder, restart=restart)
+            return _record_once(case, folder)
     raise LabError(f"the host's load paused corosync in {_MAX_PAUSED_LABS} labs")
 
 
-def generate(seed: int, node_count: int | None, folder: Path) -> dict:
-    """Write the archives of a seed to FOLDER/input, and return the ground truth."""
-    site, rng = generate_site(seed, node_count), Random(f"plan {seed}")
-    count = 0 if is_healthy_seed(seed) else 1 + (rng.random() < _PAIR_SHARE)
-    restart = count > 0 and rng.random() < _RESTART_SHARE
-    faults: list[Change] = []
-    discarded = []
+def _draw_host_case(site: Site, attempt: int, previous: Case | None) -> Case:
+    rng = Random(f"plan {site.seed}")
+    count, restart = 1 + (rng.random() < _PAIR_SHARE), rng.random() < _RESTART_SHARE
+    # Faults that failed twice with different harmless changes are too unreliable to keep.
+    if previous and attempt != 2:
+        faults = previous.faults
+    else:
+        faults = _find_faults(site, count, Random(f"faults {site.seed} {attempt}"), restart=restart)
+    harmless = _find_harmless_changes(site, HOST, Random(f"harmless {site.seed} {attempt}"))
+    return Case(site=site, kind=HOST, harmless=harmless, faults=faults, restart=restart)
+
+
+def _draw_case(site: Site, kind: str, attempt: int, previous: Case | None) -> Case:
+    if kind == HOST:
+        return _draw_host_case(site, attempt, previous)
+    rng = Random(f"faults {site.seed} {attempt}")
+    if kind == TRACKED:
+        harmless, faults = draw_tracked_fault(site, rng)
+        return Case(site=site, kind=kind, harmless=harmless, faults=faults)
+    faults = [] if kind == HEALTHY else OUTSIDE_KINDS[kind].draw(Target(site, kind, rng))
+    # The parameters of an outside fault are the more likely reason for a failed attempt.
+    if previous and faults and attempt % 2:
+        return replace(previous, faults=faults)
+    harmless = _find_harmless_changes(site, kind, Random(f"harmless {site.seed} {attempt}"))
+    return Case(site=site, kind=kind, harmless=harmless, faults=faults)
+
+
+def _reject_hidden_faults(case: Case) -> None:
+    for fault in case.faults if case.kind == HOST and len(case.faults) > 1 else ():
+        if not _causes_outage(case.site, case.harmless, fault, restart=case.restart):
+            raise LabError("a harmless change hides one of the two faults")
+
+
+def generate(plan: Mapping[str, Any], folder: Path) -> dict:
+    """Write the archives and configurations of a plan to FOLDER/input, and return the ground truth."""
+    site, case, discarded = build_site(plan), None, []
     for attempt in range(_ATTEMPTS + 1):
         try:
-            # Faults that failed twice with different harmless changes are too unreliable to keep.
-            if count and (not faults or attempt == 2):
-                faults = _find_faults(site, count, Random(f"faults {seed} {attempt}"), restart=restart)
-            harmless = _find_harmless_changes(site, Random(f"harmless {seed} {attempt}"))
-            if count > 1 and not all(
-                _causes_outage(site, harmless, fault, restart=restart) for fault in faults
-            ):
-                raise LabError("a harmless change hides one of the two faults")
-            return _record(site, harmless, faults, folder / "input", restart=restart) | {
-                "discarded": discarded
-            }
+            case = _draw_case(site, plan["kind"], attempt, case)
+            _reject_hidden_faults(case)
+            return dict(plan) | _record(case, folder / "input") | {"discarded": discarded}
         except LabError as error:
             _log(f"discarded: {error}")
             discarded.append(str(error))
     raise LabError(json.dumps(discarded))
 
 
-def collect_again(truth: dict, folder: Path) -> dict:
+def collect_again(truth: Mapping[str, Any], folder: Path) -> dict:
     """Rebuild a recorded lab, write new archives to FOLDER/input, and return the updated ground truth."""
-    site = generate_site(truth["seed"], truth["node_count"])
-    harmless, faults = ([Change(**change) for change in truth[key]] for key in ("harmless", "faults"))
     discarded = list(truth["discarded"])
     for _ in range(_ATTEMPTS):
         try:
-            recorded = _record(site, harmless, faults, folder / "input", restart=truth["restart"])
-            return recorded | {"discarded": discarded}
+            return dict(truth) | _record(Case.from_truth(truth), folder / "input") | {"discarded": discarded}
         except LabError as error:
             discarded.append(str(error))
     raise LabError(json.dumps(discarded))

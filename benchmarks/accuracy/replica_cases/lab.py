@@ -15,12 +15,16 @@ import subprocess
 import time
 from collections.abc import Iterable
 from contextlib import suppress
+from dataclasses import dataclass
 from pathlib import Path
 from random import Random
 from threading import Event, Thread
 
-from benchmarks.accuracy.diagnosis_cases.lab import AGENT, PRIORITY, LabError, ip_batch, shell
-from benchmarks.accuracy.replica_cases import sites
+from benchmarks.accuracy.diagnosis_cases.lab import AGENT, PRIORITY, LabError, daemon, ip_batch, shell
+from benchmarks.accuracy.replica_cases import sites, wiring
+from benchmarks.accuracy.replica_cases.outside_faults import CABLES
+from benchmarks.accuracy.replica_cases.switch_commands import configure
+from benchmarks.accuracy.replica_cases.switches import build_switches, name_uplink
 from benchmarks.accuracy.replica_cases.values import Change
 
 _CLONE_NEWNET, _NETLINK_NETFILTER = 0x40000000, 12
@@ -28,10 +32,12 @@ _NICENESS = os.nice(0) or PRIORITY
 """The daemons have a high priority, unless the benchmark was started with nice."""
 _MAX_CPU_SHARE, _CPU_BURST_S, _BUSY_NICENESS = 0.08, 0.6, 15
 _FLUSH_CONNTRACK = struct.pack("IHHII4x", 20, 0x102, 1, 0, 0)
-_PORT_QDISC = "tbf rate 2mbit burst 64k limit 256k"
-"""Limits the CPU time of a ring that retransmits without pause. Such a ring would stop a virtual clock."""
 _REFORMING = re.compile(r"A new membership|processor failed|FAILED TO RECEIVE|unable to form a cluster")
 _TROUBLE = re.compile(rf"{_REFORMING.pattern}|link: \d is down|Token has not been|Retransmit List")
+_LINK_DOWN = re.compile(r"link: \d is down")
+_OLDEST_MISSING = re.compile(r"Retransmit List: (\w+)")
+MEMBERS, LINKS, REFORMING, STALLED, VOTE = "members", "links", "re-forming", "stalled", "vote"
+"""The symptoms of an outage. ``VOTE`` means that a node lacks the vote of the quorum device."""
 _PAUSE = re.compile(r"was not scheduled|Process pause detected")
 _STARTUP = re.compile(r"starting up.*?(ready to provide service|$)", re.DOTALL)
 # The private /dev has no watchdog. Its kernel log is empty, because the real one belongs to all labs.
@@ -41,18 +47,31 @@ cp -a /dev/null /dev/zero /dev/random /dev/urandom .root/dev; cp -a /dev/null .r
 ln -s /proc/self/fd .root/dev/fd; mount --bind .root/dev /dev
 mount -t overlay overlay -o lowerdir=/etc,upperdir=.root/etc,workdir=.root/work /etc
 mount -t sysfs sysfs /sys; mount -t tmpfs tmpfs /var/log; mount -t tmpfs tmpfs /var/lib/corosync
-mkdir /var/log/corosync; rm -f /etc/hosts /etc/hostname /etc/resolv.conf; echo {name} >/etc/hostname
+mkdir /var/log/corosync corosync-qnetd corosync-qdevice
+rm -f /etc/hosts /etc/hostname /etc/resolv.conf; echo {name} >/etc/hostname
 """
 # The gateways answer ARP requests, but do not forward packets.
-_BOOT_SWITCH = "cd /proc/sys/net/ipv4; echo 0 >ip_forward; echo 1 >conf/all/arp_ignore"
-_STOP = """
-pid=$(cat /run/corosync.pid) && kill $pid || exit 0
-for _ in $(seq 25); do [ -e /proc/$pid ] || exit 0; sleep 0.2; done; kill -KILL $pid; sleep 0.2
+_BOOT_SWITCH = """
+cd /proc/sys/net; echo 0 >ipv4/ip_forward; echo 1 >ipv4/conf/all/arp_ignore
+for name in bridge/bridge-nf-call-*; do [ ! -e $name ] || echo 0 >$name; done
 """
+_STOP = """
+for file in /run/corosync-qdevice/corosync-qdevice.pid /run/corosync.pid; do
+    pid=$(cat $file) && kill $pid || continue
+    for _ in $(seq 25); do [ -e /proc/$pid ] || continue 2; sleep 0.2; done; kill -KILL $pid; sleep 0.2
+done 2>/dev/null
+"""
+_START_QDEVICE = "until corosync-cmapctl -g totem.version; do sleep 0.5; done; corosync-qdevice; "
 _STATUS = """
 read pid </run/corosync.pid && kill -0 $pid || { echo exited; exit; }
 timeout 8 sh -c 'corosync-quorumtool -s; corosync-cfgtool -s; echo finished'
 """
+
+
+@dataclass(frozen=True, slots=True)
+class Outage:
+    text: str
+    symptoms: frozenset[str]
 
 
 def _start_namespaces(flags: str, script: str) -> subprocess.Popen[bytes]:
@@ -98,13 +117,12 @@ class Node:
         path = self.path("/var/log/corosync/corosync.log")
         return path.read_bytes()[offset:].decode("latin-1") if path.exists() else ""
 
-    def format_start_script(self, *, lock_memory: bool = True) -> str:
+    def format_start_script(self, site: sites.Site, *, lock_memory: bool = True) -> str:
         """Return a script that starts corosync, and an application that sends messages through it."""
         # Locking its memory takes most of the CPU time that corosync needs to start.
         limits = "" if lock_memory else "setpriv --bounding-set -ipc_lock,-sys_resource "
-        script = (
-            f"echo {_NICENESS} >/proc/self/autogroup; {limits}corosync -f & exec {AGENT} send_messages 3000"
-        )
+        script = f"echo {_NICENESS} >/proc/self/autogroup; {limits}corosync -f & "
+        script += f"{_START_QDEVICE * site.has_quorum_device}exec {AGENT} send_messages {site.message_size}"
         return f"setsid sh -c {shlex.quote(script)} </dev/null >/dev/null 2>&1 &"
 
     def limit_priority(self, interval_s: float) -> None:
@@ -115,17 +133,22 @@ class Node:
             self._allowed_s = min(self._allowed_s + _MAX_CPU_SHARE * interval_s, used_s + _CPU_BURST_S)
             (process / "autogroup").write_text(str(_BUSY_NICENESS if used_s > self._allowed_s else _NICENESS))
 
-    def find_problem(self, node_count: int) -> str | None:
-        """Return a problem that corosync reports, "" if there is none, or None if it did not answer."""
+    def find_problems(self, site: sites.Site) -> dict[str, str] | None:
+        """Return a description of each symptom that corosync reports, or None if it did not answer."""
         status = self.run(_STATUS, check=False)
         if "exited" in status:
-            return f"{self.name}: corosync has exited"
+            return {MEMBERS: f"{self.name}: corosync has exited"}
         members = re.search(r"^Nodes: +(\d+)", status, re.MULTILINE)
         if "finished" not in status or not members:
             return None
-        if int(members[1]) != node_count:
-            return f"{self.name}: {members[1]} of {node_count} members"
-        return f"{self.name}: a link is disconnected" if "disconnected" in status else ""
+        problems = {}
+        if int(members[1]) != len(site.nodes):
+            problems[MEMBERS] = f"{self.name}: {members[1]} of {len(site.nodes)} members"
+        if "disconnected" in status:
+            problems[LINKS] = f"{self.name}: a link is disconnected"
+        if site.has_quorum_device and not re.search(r"A,V,.*\(local\)", status):
+            problems[VOTE] = f"{self.name}: the quorum device gives no vote"
+        return problems
 
 
 class Lab:
@@ -135,13 +158,18 @@ class Lab:
         self.site, self._lock_memory = site, lock_memory
         self.token_s = site.token_ms / 1000
         self.nodes = {name: Node(name) for name in site.nodes}
-        self._switch = _start_namespaces("-npf", _BOOT_SWITCH)
+        others = [*site.hypervisors, *[sites.QUORUM_HOST] * site.has_quorum_device]
+        others += [sites.FOREIGN_HOST] * site.has_foreign_device
+        self.hosts = self.nodes | {name: Node(name) for name in others}
+        self.switches = {switch.name: switch for switch in build_switches(site)}
+        self._fabric = _start_namespaces("-npf", _BOOT_SWITCH)
         self._closed = Event()
+        self.last_rejection = ""
         self._offsets = dict.fromkeys(site.nodes, 0)
-        commands, ports = sites.list_switch_commands(site, [node.process.pid for node in self.nodes.values()])
-        shaping = "\n".join(f"qdisc add dev {port} root {_PORT_QDISC}" for port in ports)
-        script = f"{ip_batch(commands)}\ntc -batch - <<EOF\n{shaping}\nEOF"
-        shell(script, ("nsenter", f"-t{self._switch.pid}", "-n"))
+        pids = {name: host.process.pid for name, host in self.hosts.items()}
+        self._run_in_fabric(wiring.format_build_script(site, list(self.switches.values()), pids))
+        self._update_bridges()
+        self._configure_other_hosts()
         for number, node in enumerate(self.nodes.values()):
             node.path("/etc/hosts").write_text(sites.format_hosts_file(site))
             node.path("/etc/corosync/corosync.conf").write_text(sites.format_corosync_conf(site))
@@ -149,6 +177,27 @@ class Lab:
                 node.path("/etc/corosync/authkey").touch(0o400)
                 node.path("/etc/corosync/authkey").write_bytes(Random(site.seed).randbytes(256))
             node.run(ip_batch(sites.list_node_commands(site, number)))
+
+    def _run_in_fabric(self, script: str) -> None:
+        shell(script, ("nsenter", f"-t{self._fabric.pid}", "-n"))
+
+    def _update_bridges(self) -> None:
+        self._run_in_fabric(wiring.format_state_script(self.site, list(self.switches.values())))
+
+    def _configure_other_hosts(self) -> None:
+        site, nic = self.site, name_uplink(0)
+        for name in site.hypervisors:
+            self.hosts[name].run(ip_batch(wiring.list_hypervisor_commands(site, name)))
+        if site.has_foreign_device:
+            self.hosts[sites.FOREIGN_HOST].run(f"ip link set {nic} up")
+        if site.has_quorum_device:
+            address = sites.format_address_command(site.networks[-1], site.quorum_address, nic)
+            script = ip_batch(["link set lo up", f"link set {nic} up", address])
+            self.hosts[sites.QUORUM_HOST].run(f"{script}\n{daemon('exec corosync-qnetd -f -s off')}")
+
+    def configure_switch(self, name: str, commands: Iterable[str]) -> None:
+        configure(self.switches[name], commands)
+        self._update_bridges()
 
     def _limit_priorities(self) -> None:
         while not self._closed.wait(0.5):
@@ -162,9 +211,9 @@ class Lab:
 
     def __exit__(self, *_: object) -> None:
         self._closed.set()
-        for node in self.nodes.values():
-            node.netfilter.close()
-        for process in (self._switch, *(node.process for node in self.nodes.values())):
+        for host in self.hosts.values():
+            host.netfilter.close()
+        for process in (self._fabric, *(host.process for host in self.hosts.values())):
             process.kill()
             process.wait()
         # As the first process, the caller inherits the killed children of unshare.
@@ -175,8 +224,14 @@ class Lab:
     def apply(self, change: Change) -> bool:
         """Run the commands of a change. Return False if the tool or the kernel rejected one."""
         try:
-            self.nodes[change.host].run("\n".join(change.commands))
-        except LabError:
+            if change.host in self.switches:
+                self.configure_switch(change.host, change.commands)
+            elif change.host == CABLES:
+                self._run_in_fabric("\n".join(change.commands))
+            else:
+                self.hosts[change.host].run("\n".join(change.commands))
+        except LabError as error:
+            self.last_rejection = str(error)
             return False
         return True
 
@@ -189,20 +244,26 @@ class Lab:
             "\n".join(f"nsenter -t{node.process.pid} -n {flush}" for node in self.nodes.values()), check=False
         )
 
+    def _format_start_script(self, name: str) -> str:
+        return self.nodes[name].format_start_script(self.site, lock_memory=self._lock_memory)
+
     def start(self) -> bool:
         """Start corosync on every node, and return whether a healthy cluster forms."""
-        for node in self.nodes.values():
-            node.run(node.format_start_script(lock_memory=self._lock_memory))
+        for name, node in self.nodes.items():
+            node.run(self._format_start_script(name))
         return self.wait_until_healthy(5 + 4 * self.token_s + len(self.nodes))
 
-    def restart(self, names: Iterable[str]) -> None:
+    def restart(self, names: Iterable[str], *, as_reboot: bool = False) -> None:
+        """Restart corosync. Like a reboot, ``as_reboot`` also empties the node's connection table."""
         for name in names:
             node = self.nodes[name]
             node.run(_STOP, check=False)
-            node.run(node.format_start_script(lock_memory=self._lock_memory))
+            if as_reboot:
+                node.netfilter.send(_FLUSH_CONNTRACK)
+            node.run(self._format_start_script(name))
 
     def format_restart_script(self, name: str) -> str:
-        return f"({_STOP})\n{self.nodes[name].format_start_script(lock_memory=self._lock_memory)}"
+        return f"({_STOP})\n{self._format_start_script(name)}"
 
     def read_new_logs(self) -> list[tuple[str, str]]:
         """Return the node and the text of each line that was logged since the previous call."""
@@ -216,13 +277,13 @@ class Lab:
     def find_logged_trouble(self) -> str:
         return next((line for _, line in self.read_new_logs() if _TROUBLE.search(line)), "")
 
-    def was_paused(self, *, include_startup: bool = False) -> bool:
+    def was_paused(self, *, include_startup: bool = False, ignored: Iterable[str] = ()) -> bool:
         """Return whether corosync has reported a scheduling pause. Loading its libraries often causes one."""
-        logs = [node.read_log() for node in self.nodes.values()]
+        logs = [node.read_log() for name, node in self.nodes.items() if name not in ignored]
         return any(_PAUSE.search(log if include_startup else _STARTUP.sub("", log)) for log in logs)
 
     def reports_health(self) -> bool:
-        return all(node.find_problem(len(self.nodes)) == "" for node in self.nodes.values())
+        return all(node.find_problems(self.site) == {} for node in self.nodes.values())
 
     def wait_until_healthy(self, timeout_s: float) -> bool:
         deadline_s = time.monotonic() + timeout_s
@@ -237,19 +298,43 @@ class Lab:
         time.sleep(duration_s)
         return not self.find_logged_trouble() and self.reports_health()
 
-    def observe_outage(self, periods: int) -> str:
-        """Return the outage that corosync shows in every one of several consecutive periods, or "".
+    def _list_missing_messages(self, lines: list[tuple[str, str]]) -> set[tuple[str, str]]:
+        """Wait for a second, and return the oldest message of each retransmit list, with its node."""
+        lines += self.read_new_logs()
+        time.sleep(1)
+        lines += (recent := self.read_new_logs())
+        return {(name, found[1]) for name, line in recent if (found := _OLDEST_MISSING.search(line))}
 
-        A delay on a busy host can break a ring once, but the ring then recovers within one period.
+    def _observe_period(self) -> dict[str, str]:
+        """Return a description of each symptom that occurs within a few token timeouts."""
+        self.read_new_logs()
+        lines: list[tuple[str, str]] = []
+        missing = self._list_missing_messages(lines)
+        time.sleep(1 + 2 * self.token_s)
+        missing &= self._list_missing_messages(lines)
+        problems: dict[str, str] = {}
+        for node in self.nodes.values():
+            problems = (node.find_problems(self.site) or {}) | problems
+        for name, line in lines + self.read_new_logs():
+            if _REFORMING.search(line):
+                problems.setdefault(REFORMING, f"{name}: the ring keeps re-forming")
+            if _LINK_DOWN.search(line):
+                problems.setdefault(LINKS, f"{name}: a link keeps failing")
+        if missing:
+            problems[STALLED] = f"{min(missing)[0]}: a message is retransmitted without success"
+        return problems
+
+    def observe_outage(self, periods: int, patience: int = 1) -> Outage | None:
+        """Return the outage that corosync shows in every one of several consecutive periods.
+
+        A delay on a busy host can break a ring once, but the ring then recovers within one period. For an
+        intermittent fault, ``patience`` is the number of periods of which one must show a symptom.
         """
-        outage = ""
+        problems: dict[str, str] = {}
         for _ in range(periods):
-            self.read_new_logs()
-            time.sleep(3 + 2 * self.token_s)
-            problems = (node.find_problem(len(self.nodes)) for node in self.nodes.values())
-            outage = next(filter(None, problems), "")
-            reforming = [name for name, line in self.read_new_logs() if _REFORMING.search(line)]
-            if not outage and not reforming:
-                return ""
-            outage = outage or f"{reforming[0]}: the ring keeps re-forming"
-        return outage
+            found = next(filter(None, (self._observe_period() for _ in range(patience))), None)
+            if not found:
+                return None
+            problems |= found
+        first = min(problems, key=(MEMBERS, LINKS, VOTE, REFORMING, STALLED).index)
+        return Outage(problems[first], frozenset(problems))

@@ -13,6 +13,7 @@ _NIC_NAMES = (
     ("eno1", "eno2", "eno3", "eno4", "enp5s0", "enp6s0"),
     ("enp1s0f0", "enp1s0f1", "enp2s0f0", "enp2s0f1", "enp3s0f0", "enp3s0f1"),
 )
+QUORUM_HOST, FOREIGN_HOST = "qnetd1", "foreign"
 _NODE_NAMES = ("node{}", "pve{}", "ha-db{}", "srv{:02}", "nfs-{}", "hv{:02}")
 
 
@@ -63,6 +64,19 @@ class Site:
     iptables_suffix: str
     holds_token_early: bool = False
     """Whether an idle ring holds its token after two rotations, which saves CPU time."""
+    netmtu: int = 0
+    fail_recv_const: int = 100
+    """The switch ports limit the token rate, so the default of 2500 rotations takes minutes."""
+    message_size: int = 3000
+    platform: str = "ios"
+    switch_count: int = 1
+    shows_configuration: bool = False
+    """Whether the running configurations of the switches are part of the input."""
+    has_querier: bool = False
+    """Whether the cluster's multicast depends on snooping switches and their querier."""
+    hypervisor_count: int = 0
+    has_foreign_device: bool = False
+    has_quorum_device: bool = False
 
     @property
     def version(self) -> int:
@@ -72,6 +86,27 @@ class Site:
     def needs_guest_kernel(self) -> bool:
         return self.stacking == "VLAN on bond"
 
+    @property
+    def hypervisors(self) -> list[str]:
+        stem = ("kvm{}", "virt-{}", "vmhost{:02}")[self.seed % 3]
+        return [stem.format(number + 1) for number in range(self.hypervisor_count)]
+
+    @property
+    def quorum_address(self) -> str:
+        return self.networks[-1].address(len(self.nodes) + 3)
+
+    def hypervisor(self, node: int) -> str:
+        return self.hypervisors[node % self.hypervisor_count]
+
+    def guest_bridge(self, network: int) -> str:
+        return f"vmbr{network}" if self.seed % 2 else f"br{network}"
+
+    def tap(self, node: int, network: int) -> str:
+        """Return the name of a guest's port on its hypervisor, as Proxmox VE or libvirt chooses it."""
+        if self.seed % 2:
+            return f"tap{101 + node}i{network}"
+        return f"vnet{node // self.hypervisor_count * len(self.networks) + network}"
+
     def mac(self, node: int, network: int, nic: int = 0) -> str:
         return f"52:54:00:{self.seed % 251:02x}:{network}{nic}:{node + 17:02x}"
 
@@ -80,7 +115,14 @@ class Site:
 
     def describe(self) -> str:
         links = " with two links" if self.links == 2 else ""
-        return f"{len(self.nodes)} nodes, {self.transport}{links}, IPv{self.version}, {self.stacking}"
+        parts = [f"{len(self.nodes)} nodes", f"{self.transport}{links}", f"IPv{self.version}", self.stacking]
+        if self.hypervisor_count:
+            parts.append(f"guests of {' and '.join(self.hypervisors)}")
+        if self.has_quorum_device:
+            parts.append("quorum device")
+        if self.shows_configuration:
+            parts.append(f"{self.switch_count} {self.platform} configuration{'s' * (self.switch_count > 1)}")
+        return ", ".join(parts)
 
 
 def _draw_subnet(rng: Random, version: int, index: int) -> IPv4Network | IPv6Network:
@@ -109,8 +151,9 @@ def _draw_network(rng: Random, version: int, index: int, stacking: str, nics: li
     )
 
 
-def generate_site(seed: int, node_count: int | None = None) -> Site:
-    rng = Random(f"site {seed}")
+def generate_site(seed: int, node_count: int | None = None, draw: int = 0) -> Site:
+    """Return a site of a seed. Each value of ``draw`` gives another site."""
+    rng = Random(f"site {seed} {draw}" if draw else f"site {seed}")
     drawn_count = rng.choices((2, 3, 4, 5), (2, 15, 2, 1))[0]
     transport, links = rng.choices((("knet", 1), ("knet", 2), ("udp", 1), ("udpu", 1)), (3, 2, 3, 2))[0]
     version = rng.choices((4, 6), (7, 3))[0]
@@ -147,8 +190,10 @@ def _section(name: str, lines: Sequence[str]) -> list[str]:
 def format_corosync_conf(site: Site) -> str:
     totem = ["version: 2", f"cluster_name: cluster{site.seed % 97}", f"transport: {site.transport}"]
     totem += [f"ip_version: ipv{site.version}", f"token: {site.token_ms}", "token_coefficient: 0"]
-    # The switch ports limit the token rate, so the default of 2500 rotations would take minutes.
-    totem.append("fail_recv_const: 100")
+    if site.fail_recv_const:
+        totem.append(f"fail_recv_const: {site.fail_recv_const}")
+    if site.netmtu:
+        totem.append(f"netmtu: {site.netmtu}")
     if site.holds_token_early:
         totem.append("seqno_unchanged_const: 2")
     if site.crypto:
@@ -166,10 +211,16 @@ def format_corosync_conf(site: Site) -> str:
             lines.append(f"ring{link}_addr: {address}")
         nodes += _section("node", lines)
     logging = ["to_syslog: no", "to_logfile: yes", "logfile: /var/log/corosync/corosync.log", "timestamp: on"]
+    quorum = ["provider: corosync_votequorum"]
+    if site.has_quorum_device:
+        net = _section("net", [f"host: {site.quorum_address}", "algorithm: ffsplit", "tls: off"])
+        quorum += _section("device", ["model: net", "votes: 1", *net])
+    elif len(site.nodes) == 2:
+        quorum.append("two_node: 1")
     sections = [
         *_section("totem", totem),
         *_section("nodelist", nodes),
-        *_section("quorum", ["provider: corosync_votequorum", *["two_node: 1"] * (len(site.nodes) == 2)]),
+        *_section("quorum", quorum),
         *_section("logging", [*logging, "blackbox: off"]),
         *_section("system", ["sched_rr: no", "move_to_root_cgroup: no"]),
     ]
@@ -186,12 +237,12 @@ def format_hosts_file(site: Site) -> str:
     return "\n".join(lines) + "\n"
 
 
-def _address_command(network: Network, address: str, device: str) -> str:
+def format_address_command(network: Network, address: str, device: str) -> str:
     flag = " nodad" if network.subnet.version == 6 else ""
     return f"address add {address}/{network.subnet.prefixlen} dev {device}{flag}"
 
 
-def _bond_commands(bond: str, network: Network, members: Sequence[str]) -> list[str]:
+def list_bond_commands(bond: str, network: Network, members: Sequence[str]) -> list[str]:
     rate = " lacp_rate fast" if network.bond_mode == "802.3ad" else ""
     commands = [f"link add {bond} mtu {network.mtu} type bond mode {network.bond_mode} miimon 100{rate}"]
     return [*commands, *(f"link set {member} master {bond}" for member in members), f"link set {bond} up"]
@@ -203,7 +254,7 @@ def list_node_commands(site: Site, node: int) -> list[str]:
     for index, network in enumerate(site.networks):
         devices = network.devices
         if network.bond:
-            commands += _bond_commands(network.bond, network, network.nics)
+            commands += list_bond_commands(network.bond, network, network.nics)
             commands.append(f"link add link {network.bond} name {devices[3]} type vlan id {network.vlan}")
         if network.bridge:
             commands.append(f"link add {network.bridge} address {site.mac(node, index)} type bridge")
@@ -212,32 +263,7 @@ def list_node_commands(site: Site, node: int) -> list[str]:
             options = f"address {site.mac(node, index, 9)} type macvlan mode bridge"
             commands.append(f"link add link {network.nics[0]} name {network.macvlan} {options}")
         commands += [f"link set {device} up" for device in devices]
-        commands.append(_address_command(network, network.address(node), devices[-1]))
+        commands.append(format_address_command(network, network.address(node), devices[-1]))
     if site.default_route:
         commands.append(f"route add default via {site.networks[-1].gateway}")
     return commands
-
-
-def list_switch_commands(site: Site, pids: Sequence[int]) -> tuple[list[str], list[str]]:
-    """Return the ip commands that create the switches and the nodes' NICs, and the switches' ports."""
-    commands, all_ports = [], []
-    for node, pid in enumerate(pids):
-        commands.append(f"link add spare{node} type veth peer {site.spare_nic} netns {pid}")
-    for index, network in enumerate(site.networks):
-        switch = gateway = f"sw{index}"
-        commands.append(f"link add {switch} address 00:1c:73:00:00:0{index} up type bridge mcast_snooping 0")
-        for node, pid in enumerate(pids):
-            ports = [f"p{index}n{node}x{number}" for number in range(len(network.nics))]
-            for number, (port, nic) in enumerate(zip(ports, network.nics, strict=True)):
-                peer = f"{nic} address {site.mac(node, index, number)} mtu {network.mtu} netns {pid}"
-                commands.append(f"link add {port} mtu {network.mtu} type veth peer {peer}")
-            all_ports += ports
-            if network.bond_mode == "802.3ad":
-                commands += _bond_commands(f"po{index}n{node}", network, ports)
-                ports = [f"po{index}n{node}"]
-            commands += [f"link set {port} master {switch} up" for port in ports]
-        if network.vlan:
-            gateway = f"{switch}.{network.vlan}"
-            commands.append(f"link add link {switch} name {gateway} up type vlan id {network.vlan}")
-        commands.append(_address_command(network, network.gateway, gateway))
-    return commands, all_ports

@@ -19,10 +19,15 @@ Identifier = Sequence[str]
 class Change:
     host: str
     kind: str
-    """The tool and the type of object, such as "ip route"."""
+    """The tool and the type of object, such as "ip route", or the kind of a fault outside the nodes."""
     commands: Sequence[str]
     identifiers: Sequence[Identifier]
     """Alternative descriptions of the object. Those of a firewall rule are added from the tool's listing."""
+    devices: Sequence[str] = ()
+    """For a fault outside the nodes, the devices that a report can name as its location."""
+    places: Sequence[Identifier] = ()
+    """Alternative names of the location, such as a switch and its port, or a node and its link."""
+    summary: str = ""
 
 
 Production = tuple[list[str], list[Identifier]]

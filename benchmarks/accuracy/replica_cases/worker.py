@@ -34,7 +34,7 @@ def main() -> None:
         elif "truth" in job:
             result = experiments.collect_again(job["truth"], folder)
         else:
-            result = experiments.generate(job["seed"], job["node_count"], folder)
+            result = experiments.generate(job["plan"], folder)
     except LabError as error:
         result = {"error": str(error)}
     except Exception:  # noqa: BLE001  the launcher reports it
