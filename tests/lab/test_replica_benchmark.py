@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from benchmarks.accuracy.replica_cases import scoring, stages
+from benchmarks.accuracy.replica_cases import scoring, stages, summary
 
 pytestmark = pytest.mark.lab
 BROKEN, HEALTHY = json.loads(Path(__file__).with_name("replica_benchmark_cases.json").read_text())
@@ -20,11 +20,11 @@ def diagnose(case: dict, folder: Path) -> scoring.Score:
 
 def test_random_fault_is_reproduced_and_its_verified_fix_heals_the_lab(tmp_path: Path) -> None:
     result = diagnose(BROKEN, tmp_path)
-    assert result.verdict == "ok", "\n".join(scoring.format_details(result))
+    assert result.verdict == "ok", "\n".join(summary.format_details(result))
     assert result.answer["fix"]["verified"]
-    assert stages.heal(tmp_path) == {"healed": True, "undone": True, "problem": ""}
+    assert stages.heal(tmp_path) == {"healed": True, "survives_restart": True, "undone": True, "problem": ""}
 
 
 def test_harmless_random_changes_raise_no_alarm(tmp_path: Path) -> None:
     result = diagnose(HEALTHY, tmp_path)
-    assert result.verdict in ("ok", "UNVERIFIED"), "\n".join(scoring.format_details(result))
+    assert result.verdict in ("ok", "UNVERIFIED"), "\n".join(summary.format_details(result))

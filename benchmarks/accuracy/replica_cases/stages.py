@@ -1,6 +1,7 @@
 """Run the stages of one case as child processes, and store their results in the case's folder.
 
-A folder contains the archives in ``input``, and ``truth.json``, ``answer.json`` and ``healing.json``.
+A folder contains the archives and switch configurations in ``input``, the saved scenario in ``output``, and
+``truth.json``, ``answer.json``, ``replay.json`` and ``healing.json``.
 """
 
 from __future__ import annotations
@@ -17,12 +18,15 @@ from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 from threading import Event
+from typing import Any
 
 from multicast_harness._internal.engine.kernels import cache
 from multicast_harness._internal.errors import HostError
 
+from benchmarks.accuracy.replica_cases import expectations
 from benchmarks.accuracy.replica_cases.experiments import MCAST
-from benchmarks.accuracy.replica_cases.sites import Site, generate_site
+from benchmarks.accuracy.replica_cases.plans import build_site, plan
+from benchmarks.accuracy.replica_cases.sites import Site
 
 _WORKER = Path(__file__).with_name("worker.py")
 _TOOLS = (
@@ -39,6 +43,7 @@ _TOOLS = (
     "setpriv",
 )
 _LAB_TIMEOUT_S, _DIAGNOSIS_TIMEOUT_S, _CLEANUP_S = 3600, 900, 20
+_SCENARIO = "case.scenario.yaml"
 interrupted = Event()
 """Set this event to end all child processes."""
 
@@ -123,44 +128,99 @@ def _store(folder: Path, name: str, result: dict) -> dict:
     return result
 
 
-def generate(seed: int, node_count: int | None, folder: Path) -> dict:
+def _remove_results(folder: Path) -> None:
+    for name in ("answer", "replay", "healing"):
+        (folder / f"{name}.json").unlink(missing_ok=True)
+    shutil.rmtree(folder / "output", ignore_errors=True)
+
+
+def generate(seed: int, node_count: int | None, kind: str | None, folder: Path) -> dict:
     """Record the lab of a seed unless the folder already contains it, and return the ground truth."""
     if truth := load(folder, "truth"):
         return truth
-    job = {"seed": seed, "node_count": node_count}
-    return _store(folder, "truth", _run_job(generate_site(seed, node_count), job, folder))
+    planned = plan(seed, node_count, kind)
+    return _store(folder, "truth", _run_job(build_site(planned), {"plan": planned}, folder))
 
 
 def collect_again(folder: Path) -> dict:
     """Replace the archives of a stored lab, without repeating the search for its changes."""
     truth = load(folder, "truth")
-    truth = _run_job(generate_site(truth["seed"], truth["node_count"]), {"truth": truth}, folder)
-    for name in ("answer", "healing"):
-        (folder / f"{name}.json").unlink(missing_ok=True)
+    truth = _run_job(build_site(truth), {"truth": truth}, folder)
+    _remove_results(folder)
     return _store(folder, "truth", truth)
 
 
+def _run_mcast(arguments: Sequence[object], directory: str, log_path: Path) -> tuple[int, Any]:
+    """Run a command of the product, and return its exit code and the JSON document that it printed."""
+    with tempfile.TemporaryFile() as output, log_path.open("w") as log:
+        streams = {"cwd": directory, "stdout": output, "stderr": log}
+        code = _run([MCAST, *arguments], _DIAGNOSIS_TIMEOUT_S, signal.SIGINT, **streams)
+        output.seek(0)
+        try:
+            return code, json.load(output)
+        except json.JSONDecodeError as error:
+            raise StageError(f"exit code {code} without JSON: {log_path.read_text()[-500:]}") from error
+
+
 def diagnose(folder: Path) -> dict:
-    """Run the diagnosis on a copy of the archives, so that it cannot read the ground truth."""
-    (folder / "healing.json").unlink(missing_ok=True)
-    with tempfile.TemporaryDirectory(prefix="mcast-benchmark-") as name, tempfile.TemporaryFile() as output:
+    """Run the diagnosis on a copy of the input, so that it cannot read the ground truth."""
+    _remove_results(folder)
+    with tempfile.TemporaryDirectory(prefix="mcast-benchmark-") as name:
         shutil.copytree(folder / "input", name, dirs_exist_ok=True)
-        command = [MCAST, "diagnose", "--json", *sorted(path.name for path in Path(name).iterdir())]
+        arguments = ["diagnose", "--json", *sorted(path.name for path in Path(name).iterdir())]
+        (output := Path(name, "output")).mkdir()
+        # A healthy cluster has no scenario, and the exit code for a missing scenario would hide an alarm.
+        if load(folder, "truth")["faults"]:
+            arguments += ["--scenario", f"output/{_SCENARIO}"]
         started_s = time.monotonic()
         try:
-            with (folder / "diagnose.log").open("w") as log:
-                code = _run(command, _DIAGNOSIS_TIMEOUT_S, signal.SIGINT, cwd=name, stdout=output, stderr=log)
-            output.seek(0)
-            answer = json.load(output) | {"exit_code": code}
-        except (StageError, json.JSONDecodeError) as error:
+            code, answer = _run_mcast(arguments, name, folder / "diagnose.log")
+        except StageError as error:
             if interrupted.is_set():
                 raise
-            answer = {"exit_code": None, "error": str(error)}
-    return _store(folder, "answer", answer | {"elapsed_s": round(time.monotonic() - started_s, 1)})
+            code, answer = None, {"error": str(error)}
+        answer |= {"exit_code": code, "elapsed_s": round(time.monotonic() - started_s, 1)}
+        shutil.copytree(output, folder / "output")
+    return _store(folder, "answer", answer | {"has_scenario": (folder / "output" / _SCENARIO).exists()})
+
+
+def _find_failed_variant(scenario: Path, log_path: Path) -> str:
+    arguments = [
+        "run",
+        "--backend",
+        "virtual",
+        "--json",
+        "--jobs",
+        1,
+        "--variant",
+        "fault",
+        "--variant",
+        "fix",
+    ]
+    with tempfile.TemporaryDirectory(prefix="mcast-benchmark-") as name:
+        code, results = _run_mcast([*arguments, scenario], name, log_path)
+    for result in results if isinstance(results, list) else [results]:
+        if result.get("status") != "passed":
+            failed = [each["text"] for each in result.get("expectations", ()) if each["status"] != "passed"]
+            return f"the variant {result.get('variant')} did not pass: {result.get('error') or failed}"
+    return f"the run ended with exit code {code}" if code else ""
+
+
+def replay(folder: Path) -> dict:
+    """Check the expectations of the saved scenario against the ground truth, and run both variants."""
+    scenario = folder / "output" / _SCENARIO
+    problem = expectations.find_problem(scenario.read_text(), load(folder, "truth"))
+    try:
+        problem = problem or _find_failed_variant(scenario, folder / "replay.log")
+    except StageError as error:
+        if interrupted.is_set():
+            raise
+        problem = str(error)
+    return _store(folder, "replay", {"problem": problem, "lines": len(scenario.read_text().splitlines())})
 
 
 def heal(folder: Path) -> dict:
     """Test the stored fix in a rebuilt lab."""
     truth = load(folder, "truth")
     job = {"truth": truth, "fix": load(folder, "answer")["fix"]}
-    return _store(folder, "healing", _run_job(generate_site(truth["seed"], truth["node_count"]), job, folder))
+    return _store(folder, "healing", _run_job(build_site(truth), job, folder))
