@@ -11,7 +11,6 @@ import sys
 import time
 from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
 from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from random import Random
@@ -254,7 +253,7 @@ def _record_once(case: Case, folder: Path) -> dict:
         lab.expire_caches()
         healthy_s = MEMBERSHIP_TIMEOUT_S if site.has_querier else 20
         if not lab.stays_healthy(12 if case.faults else healthy_s):
-            raise LabError("the harmless changes disturbed the cluster")
+            raise LabError(f"the harmless changes disturbed the cluster: {lab.last_trouble}")
         faults = apply_all(lab, case.faults, identify=True)
         before = await_outage(lab, case) if faults else None
         if faults and not before:
@@ -265,6 +264,8 @@ def _record_once(case: Case, folder: Path) -> dict:
         if not (after if faults else lab.stays_healthy(2)):
             raise LabError("the state of the cluster changed during the collection")
         _reject_pauses(lab, case.paused_nodes)
+        if case.kind != HOST and lab.list_stopped_nodes():
+            raise LabError("corosync crashed, which would be a second fault")
     return {
         "site": site.describe(),
         "kernel": os.uname().release,
@@ -278,8 +279,10 @@ def _record_once(case: Case, folder: Path) -> dict:
 
 def _record(case: Case, folder: Path) -> dict:
     for _ in range(_MAX_PAUSED_LABS):
-        with suppress(PauseError):
+        try:
             return _record_once(case, folder)
+        except PauseError as error:
+            _log(f"repeated: {error}")
     raise LabError(f"the host's load paused corosync in {_MAX_PAUSED_LABS} labs")
 
 

@@ -62,10 +62,8 @@ for file in /run/corosync-qdevice/corosync-qdevice.pid /run/corosync.pid; do
 done 2>/dev/null
 """
 _START_QDEVICE = "until corosync-cmapctl -g totem.version; do sleep 0.5; done; corosync-qdevice; "
-_STATUS = """
-read pid </run/corosync.pid && kill -0 $pid || { echo exited; exit; }
-timeout 8 sh -c 'corosync-quorumtool -s; corosync-cfgtool -s; echo finished'
-"""
+_IS_RUNNING = "read pid </run/corosync.pid && kill -0 $pid || { echo exited; exit; }"
+_STATUS = f"{_IS_RUNNING}\ntimeout 8 sh -c 'corosync-quorumtool -s; corosync-cfgtool -s; echo finished'"
 
 
 @dataclass(frozen=True, slots=True)
@@ -164,7 +162,7 @@ class Lab:
         self.switches = {switch.name: switch for switch in build_switches(site)}
         self._fabric = _start_namespaces("-npf", _BOOT_SWITCH)
         self._closed = Event()
-        self.last_rejection = ""
+        self.last_rejection = self.last_trouble = ""
         self._offsets = dict.fromkeys(site.nodes, 0)
         pids = {name: host.process.pid for name, host in self.hosts.items()}
         self._run_in_fabric(wiring.format_build_script(site, list(self.switches.values()), pids))
@@ -275,12 +273,17 @@ class Lab:
         return lines
 
     def find_logged_trouble(self) -> str:
-        return next((line for _, line in self.read_new_logs() if _TROUBLE.search(line)), "")
+        trouble = next((line for _, line in self.read_new_logs() if _TROUBLE.search(line)), "")
+        self.last_trouble = trouble or self.last_trouble
+        return trouble
 
     def was_paused(self, *, include_startup: bool = False, ignored: Iterable[str] = ()) -> bool:
         """Return whether corosync has reported a scheduling pause. Loading its libraries often causes one."""
         logs = [node.read_log() for name, node in self.nodes.items() if name not in ignored]
         return any(_PAUSE.search(log if include_startup else _STARTUP.sub("", log)) for log in logs)
+
+    def list_stopped_nodes(self) -> list[str]:
+        return [name for name, node in self.nodes.items() if "exited" in node.run(_IS_RUNNING, check=False)]
 
     def reports_health(self) -> bool:
         return all(node.find_problems(self.site) == {} for node in self.nodes.values())

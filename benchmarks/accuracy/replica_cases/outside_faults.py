@@ -300,6 +300,8 @@ class OutsideKind:
 
 
 _SHOWN = {"shows_configuration": True}
+SNOOPING_LAYOUT = _SHOWN | {"has_querier": True, "token_ms": 3000}
+"""These labs run for minutes, so they use corosync's default token timeout, which tolerates longer pauses."""
 _LOADED = {"message_size": 30000}
 _TOTAL_LOSS = "one-way-loss|random-loss"
 OUTSIDE_KINDS = {
@@ -326,7 +328,7 @@ OUTSIDE_KINDS = {
         _remove_querier,
         "without-querier|no querier|keep-groups-apart",
         _uses_multicast,
-        _SHOWN | {"platform": "nxos", "has_querier": True},
+        SNOOPING_LAYOUT | {"platform": "nxos", "fail_recv_const": 0},
         delay_s=265,
     ),
     "one-way-loss": OutsideKind("cable", _lose_one_direction, "one-way|direction"),

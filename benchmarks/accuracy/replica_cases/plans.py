@@ -8,7 +8,7 @@ from itertools import count
 from random import Random
 from typing import Any
 
-from benchmarks.accuracy.replica_cases.outside_faults import OUTSIDE_KINDS
+from benchmarks.accuracy.replica_cases.outside_faults import OUTSIDE_KINDS, SNOOPING_LAYOUT
 from benchmarks.accuracy.replica_cases.sites import Site, generate_site
 from benchmarks.accuracy.replica_cases.tracked_faults import TRACKED
 
@@ -47,7 +47,8 @@ def get_group(truth: Mapping[str, Any]) -> str:
 def _suits(site: Site, kind: str) -> bool:
     if kind in (HEALTHY, HOST):
         return True
-    if site.needs_guest_kernel:
+    # A macvlan interface delivers multicast from a work queue, which causes retransmissions on a busy host.
+    if site.needs_guest_kernel or (site.stacking, site.transport) == ("macvlan", "udp"):
         return False
     if kind == TRACKED:
         return site.transport == "knet"
@@ -68,7 +69,7 @@ def _draw_layout(site: Site, kind: str, rng: Random) -> dict[str, Any]:
     if group == "guest" or (not outside and site.stacking == "plain" and rng.random() < 0.25):
         layout["hypervisor_count"] = rng.choice((1, 2))
     if kind == HEALTHY and site.transport == "udp" and site.version == 4 and rng.random() < 0.6:
-        layout |= {"has_querier": True, "shows_configuration": True}
+        layout |= SNOOPING_LAYOUT
     if not outside:
         return layout
     if site.transport != "knet":
