@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import time
 
 
@@ -13,8 +14,12 @@ class Budget:
     """Limits the elapsed time, because a lab's processes are not children whose CPU time could be read."""
 
     def __init__(self, within_s: float) -> None:
-        self.within_s = within_s
         self._deadline_s = time.monotonic() + within_s
+
+    @property
+    def left_s(self) -> float | None:
+        """The remaining time, or None if there is no limit."""
+        return None if math.isinf(self._deadline_s) else max(0.0, self._deadline_s - time.monotonic())
 
     def check(self) -> None:
         """Raise OutOfTimeError if the time is up."""

@@ -170,6 +170,7 @@ class ClusterRuns:
             plan = plan_of(sections, FAULT if fix is None else FIX, self._folder / key)
             self._keys[job] = key
             request = RunRequest(plan=plan, backend=self._backend, parent=self._folder / key)
+            request = replace(request, time_limit_s=self._budget.left_s)
             self._runs.submit(key, request)
         return self._keys[job]
 
@@ -180,7 +181,9 @@ class ClusterRuns:
         self._finished.add(key)
         if outcome.interrupted:
             raise KeyboardInterrupt
-        if outcome.is_stalled:
+        if outcome.is_timed_out:
+            self._budget.check()
+        if outcome.is_stalled or outcome.is_timed_out:
             raise StalledError("virtual time stopped in the replica, because the lab was never idle")
         if outcome.error is not None or outcome.folder is None:
             raise outcome.error or LabError("a run of the replica left no records")
