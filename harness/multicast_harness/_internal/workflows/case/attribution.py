@@ -117,7 +117,7 @@ def changed_sites(change: CandidateChange) -> Iterator[FaultSite]:
     for place, value in change.changes:
         if place[:2] == ("network", "nodes") and value != "null":
             yield FaultSite(host=str(place[2]))
-        elif place[1] in {"switches", "bridges"} and place[-1] != "mtu":
+        elif place[1] in {"switches", "bridges"} and (place[-1] != "mtu" or value != "null"):
             settings = dict(zip(place[3::2], map(str, place[4::2]), strict=False))
             yield FaultSite(
                 switch=str(place[2]), port=settings.get("ports", ""), vlan=settings.get("vlans", "")

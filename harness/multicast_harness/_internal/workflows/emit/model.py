@@ -36,6 +36,7 @@ class Kind(StrEnum):
     FAST_LEAVE_ON = "fast leave on"
     FAST_LEAVE_OFF = "fast leave off"
     MTU = "mtu"
+    PORT_MTU = "port mtu"
     STORM_CONTROL = "storm control"
     STORM_CONTROL_OFF = "storm control off"
     ALL_VLANS = "all vlans on trunk"

@@ -75,6 +75,7 @@ _STAGES = {
     Kind.STORM_CONTROL_OFF: _FIRST,
     Kind.FAST_LEAVE_OFF: _FIRST,
     Kind.MTU: _FIRST,
+    Kind.PORT_MTU: _FIRST,
     Kind.ALL_VLANS: _FIRST,
     Kind.MORE_VLANS: _FIRST,
     Kind.VLAN_SNOOPING_ON: _FIRST,
@@ -251,6 +252,8 @@ def _steps_for(
     kind = _kind(setting, value)
     if kind is None:
         return ()
+    if kind is Kind.MTU and setting.is_named and platform.ways(Kind.PORT_MTU) and _has_port_mtus(before):
+        kind = Kind.PORT_MTU
     is_whole = setting.key == "snooping" and setting.vlan is None
     if is_whole and (about.vlans or not platform.ways(kind)) and platform.ways(_EVERYWHERE[kind]):
         kind = _EVERYWHERE[kind]
@@ -293,6 +296,12 @@ def _steps_for(
         created, what = Kind.VLAN_INTERFACE_CREATED, f"create the routed interface of VLAN {setting.vlan}"
         steps.insert(0, build_step(platform, platform.ways(created), values, created, what))
     return tuple(replace(step, vlan=setting.vlan) for step in steps)
+
+
+def _has_port_mtus(settings: Settings) -> bool:
+    """Return whether a switch has different MTUs, which shows that its model supports an MTU per port."""
+    sizes = {value for setting, value in settings.items() if setting.key == "mtu"}
+    return len(sizes) > 1
 
 
 def _ways_for(platform: Platform, kind: Kind, change: Change, about: _SwitchInfo) -> tuple[Procedure, ...]:

@@ -21,6 +21,7 @@ _EXTRA_FIELDS = {
     Kind.QUERIER_MAX_RESPONSE: _TIME_FIELDS,
     Kind.STATIC_GROUP: {"group", "mac"},
     Kind.MTU: {"mtu"},
+    Kind.PORT_MTU: {"mtu"},
     Kind.ACCESS_VLAN: {"vlan_before"},
     Kind.NATIVE_VLAN: {"vlan_before"},
     Kind.LAG_MODE: {"number", "mode", "mode_before"},

@@ -1,4 +1,4 @@
-"""Candidate fixes for named switch ports: changes to port state, VLANs, LACP mode, protection and ACLs.
+"""Candidate fixes for named switch ports: changes to port state, VLANs, LACP, MTUs, limits and ACLs.
 
 Only connected ports are considered. VLAN changes are proposed only for the VLAN that most hosts use, and
 for the VLAN that most nodes use on each link of a cluster.
@@ -43,6 +43,9 @@ def port_changes(variant: LoadedVariant, plan: Plan) -> Iterator[CandidateChange
             yield from _vlan_changes(variant, place, switch, vlans if faults else ())
             yield from _acl_changes(variant, place, switch, cluster_ports(plan))
             yield from _flag_changes(place, ports)
+            yield from _storm_control_changes(variant, place, switch, vlans)
+            if section == "switches":
+                yield from _mtu_changes(place, ports, switch.mtu or network.mtu, _largest_mtus(plan, vlans))
             for label, port in ports.items():
                 yield from _state_changes(place, switch, label)
                 if not any(label in channel.members for channel in ports.values()):
@@ -55,10 +58,7 @@ def cluster_vlans(plan: Plan) -> tuple[int, ...]:
     The result also includes the VLAN that has the most nodes on each link of a cluster with several links.
     A host behind a bridge without VLANs is counted in the VLAN of the bridge's uplink.
     """
-    vlans = {switch.name: switch.vlan for switch in plan.switches}
-    for link in plan.links:
-        for (near, _), (far, _) in ((link.a, link.b), (link.b, link.a)):
-            vlans[near] = vlans[near] or vlans[far]
+    vlans = _vlans_by_switch(plan)
     counts = Counter(vlan for host in plan.hosts if (vlan := vlans[host.switch]) is not None)
     counts = counts or Counter(fault.vlan for fault in plan.disconnections if fault.vlan is not None)
     tallies = [counts]
@@ -70,6 +70,70 @@ def cluster_vlans(plan: Plan) -> tuple[int, ...]:
             )
     most = (vlan for tally in tallies for vlan, count in tally.items() if count == max(tally.values()))
     return tuple(dict.fromkeys(most))
+
+
+def _vlans_by_switch(plan: Plan) -> dict[str, int | None]:
+    vlans = {switch.name: switch.vlan for switch in plan.switches}
+    for link in plan.links:
+        for (near, _), (far, _) in ((link.a, link.b), (link.b, link.a)):
+            vlans[near] = vlans[near] or vlans[far]
+    return vlans
+
+
+def _largest_mtus(plan: Plan, wanted: tuple[int, ...]) -> dict[int, int]:
+    """Return the largest MTU of the hosts in each of the given VLANs, or in a network without VLANs."""
+    vlans = _vlans_by_switch(plan)
+    sizes: dict[int, int] = {}
+    for host in plan.hosts:
+        vlan = vlans[host.switch] or DEFAULT_VLAN
+        if vlan in (wanted or (DEFAULT_VLAN,)):
+            sizes[vlan] = max(sizes.get(vlan, 0), host.mtu)
+    return sizes
+
+
+def _carries(port: SwitchPort, vlan: int) -> bool:
+    return port.allows(vlan) if port.mode == "trunk" else port.mode == "access" and port.vlan == vlan
+
+
+def _mtu_changes(
+    place: Place, ports: dict[str, SwitchPort], default: int, needed: dict[int, int]
+) -> Iterator[CandidateChange]:
+    """Propose raising the MTU of the ports that cannot forward the largest packets in a VLAN.
+
+    The new value is the most common sufficient MTU of the VLAN's other ports, or else the MTU of the hosts.
+    """
+    members = {member for port in ports.values() for member in port.members}
+    for vlan, size in needed.items():
+        mtus = {label: port.mtu or default for label, port in ports.items() if _carries(port, vlan)}
+        small = [label for label, mtu in mtus.items() if mtu < size and label not in members]
+        usual = Counter(mtu for mtu in mtus.values() if mtu >= size).most_common(1)
+        if small:
+            mtu = usual[0][0] if usual else size
+            reference = ", as on the other ports in this VLAN" if usual else ""
+            yield CandidateChange(
+                text=f"set the MTU of {', '.join(small)} on {place[-1]} to {mtu}{reference}",
+                risk=Risk.NONE,
+                changes=tuple(((*place, "ports", label, "mtu"), str(mtu)) for label in small),
+            )
+
+
+def _storm_control_changes(
+    variant: LoadedVariant, place: Place, switch: Switch, vlans: tuple[int, ...]
+) -> Iterator[CandidateChange]:
+    """Propose removing the multicast storm control limits from the named ports in the given VLANs."""
+    limited = []
+    for label, port in switch.ports.items():
+        if label in (switch.storm_control or {}) and (not vlans or any(_carries(port, v) for v in vlans)):
+            limited.append(label)
+    if limited:
+        written = _written(variant, place)["storm_control"]
+        others = {label: rate for label, rate in written.items() if label not in limited}
+        yield CandidateChange(
+            text=f"remove the multicast storm control limit from {', '.join(limited)} on {place[-1]}",
+            risk=Risk.SOME,
+            changes=(((*place, "storm_control"), json.dumps(others or None)),),
+            about="these ports then no longer limit a multicast storm; a much higher limit also works",
+        )
 
 
 def _connected_ports(network: Network) -> set[tuple[str, str]]:

@@ -136,6 +136,8 @@ def _resets_to_defaults(network: Network) -> Iterator[CandidateChange]:
 def _reset_settings(place: Place, entry: BaseModel, where: str) -> Iterator[CandidateChange]:
     for key in sorted(entry.model_fields_set - _NO_SETTINGS):
         value = getattr(entry, key)
+        if key == "storm_control" and value and set(value) <= set(getattr(entry, "ports", ())):
+            continue  # port_changes covers the limits of named ports
         if isinstance(value, BaseModel):
             yield from _reset_settings(
                 (*place, key), value, f"the {'MLD settings' if key == 'mld' else key} of {where}"

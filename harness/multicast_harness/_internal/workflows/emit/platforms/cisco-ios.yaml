@@ -14,6 +14,8 @@ sources:
     Notes that include output from Catalyst switches (per-VLAN immediate-leave)
   guide-3560: >-
     Cisco, Catalyst 3560 Software Configuration Guide OL-8553-06, page 11-28
+  mtu-9000: >-
+    Cisco, Troubleshoot MTU on Catalyst 9000 Series Switches, document 217233
   reference-3750: >-
     Cisco, Catalyst 3750 Command Reference OL-8552-07, page 2-817
   configurations: >-
@@ -123,6 +125,18 @@ changes:
       this takes effect only after a reload and applies to all gigabit ports; the 9000 series uses "system mtu
       {mtu}" instead and needs no reload
     source: guide-3560
+    verified: true
+  port mtu:
+    lines: |
+      interface {port}
+       mtu {mtu}
+    undo: |
+      interface {port}
+       no mtu
+    proof: show interfaces {port}
+    shows: MTU {mtu} bytes
+    watch: the 9000 series supports an MTU per port since IOS XE 17.1.1
+    source: mtu-9000
     verified: true
   storm control:
     lines: |

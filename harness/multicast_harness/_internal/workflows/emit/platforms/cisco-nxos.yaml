@@ -291,3 +291,13 @@ changes:
     proof: show running-config interface {port}
     source: ansible
     verified: true
+  port unprotected:
+    lines: |
+      interface {port}
+       no switchport isolated
+    undo: |
+      interface {port}
+       switchport isolated
+    proof: show running-config interface {port}
+    source: remembered
+    verified: false
