@@ -14,16 +14,24 @@ from multicast_harness._internal.net.protocols.firewall.rules import MAX_RULES, 
 from multicast_harness._internal.plan.types.model import FirewallCommand, Plan, PlanHost
 
 
+def ip_versions(plan: Plan) -> tuple[int, ...]:
+    """Return the IP versions of the packets that the model's hosts exchange."""
+    return (4, 6) if any(host.address6 or host.link_local for host in plan.hosts) else (4,)
+
+
 @lru_cache(maxsize=64)
 def unsupported_rules(
-    commands: tuple[FirewallCommand, ...], protocols: tuple[int, ...], interfaces: tuple[str, ...]
+    commands: tuple[FirewallCommand, ...],
+    protocols: tuple[int, ...],
+    interfaces: tuple[str, ...],
+    versions: tuple[int, ...],
 ) -> tuple[str, ...]:
     """Like ``problems``, which considers only eth0, but for the given interfaces too."""
-    found = list(problems(commands, protocols))
+    found = list(problems(commands, protocols, versions))
     if interfaces != (INTERFACE,):
         ruleset, _ = load_ruleset(commands)
         for interface in interfaces:
-            for rule in ruleset.reachable(protocols, interface=interface):
+            for rule in ruleset.reachable(protocols, interface=interface, versions=versions):
                 found += (f'cannot evaluate "{word}" in "{rule.text}"' for word in rule.unsupported)
     return tuple(dict.fromkeys(found))
 

@@ -67,13 +67,12 @@ def _firewalls(plan: Plan) -> Iterator[str]:
             carriers.setdefault(host.firewall, []).append(host)
     if not carriers:
         return
-    from multicast_harness._internal.engine.model.firewall_limits import unsupported_rules  # noqa: PLC0415  most hosts have no rules
+    from multicast_harness._internal.engine.model.firewall_limits import ip_versions, unsupported_rules  # noqa: PLC0415  most hosts have no rules
 
     protocols = tuple({stream.protocol for stream in plan.streams if not stream.is_udp})
     for commands, hosts in carriers.items():
-        for problem in unsupported_rules(
-            commands, protocols, tuple(sorted({host.interface for host in hosts}))
-        ):
+        interfaces = tuple(sorted({host.interface for host in hosts}))
+        for problem in unsupported_rules(commands, protocols, interfaces, ip_versions(plan)):
             yield f"{hosts[0].name}: the model {problem}; run the scenario in a lab with --backend netns"
 
 

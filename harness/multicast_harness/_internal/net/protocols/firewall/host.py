@@ -35,11 +35,12 @@ class HostFirewall:
         """Build the firewall of a host from the host's firewall commands and eth0 addresses.
 
         Return None if there are no commands. Raises UnsupportedRuleError for the first command that is
-        invalid or unsupported. Use ``problems`` to list all errors.
+        invalid, or unsupported for the IP versions of the addresses. Use ``problems`` to list all errors.
         """
         if not commands:
             return None
-        ruleset, found = _read(tuple(commands), ())
+        is_ipv4 = {address.version for address in addresses} == {4}
+        ruleset, found = _read(tuple(commands), (), (4,) if is_ipv4 else (4, 6))
         if found:
             raise UnsupportedRuleError(found[0])
         return cls(ruleset, addresses)
@@ -52,24 +53,28 @@ class HostFirewall:
         return self._ruleset.evaluate(direction, packet, self._addresses)
 
 
-def problems(commands: Sequence[Command], more_protocols: tuple[int, ...] = ()) -> tuple[str, ...]:
+def problems(
+    commands: Sequence[Command], more_protocols: tuple[int, ...] = (), versions: tuple[int, ...] = (4, 6)
+) -> tuple[str, ...]:
     """Return the problems in a host's firewall commands, as messages like ``cannot evaluate "-m u32" in
     ...``.
 
     A rule for an IP protocol that simulated hosts do not normally send is checked only if ``more_protocols``
-    lists that protocol.
+    lists that protocol. A rule that applies to none of the IP ``versions`` is not checked.
     """
-    return _read(tuple(commands), more_protocols)[1] if commands else ()
+    return _read(tuple(commands), more_protocols, versions)[1] if commands else ()
 
 
 @lru_cache(maxsize=_RULESETS)
-def _read(commands: tuple[Command, ...], more_protocols: tuple[int, ...]) -> tuple[Ruleset, tuple[str, ...]]:
+def _read(
+    commands: tuple[Command, ...], more_protocols: tuple[int, ...], versions: tuple[int, ...]
+) -> tuple[Ruleset, tuple[str, ...]]:
     from multicast_harness._internal.net.protocols.firewall.loading import load_ruleset  # noqa: PLC0415  rarely needed
 
     ruleset, rejected = load_ruleset(commands)
     unsupported = (
         f'cannot evaluate "{word}" in "{rule.text}"'
-        for rule in ruleset.reachable(more_protocols)
+        for rule in ruleset.reachable(more_protocols, versions=versions)
         for word in rule.unsupported
     )
     return ruleset, tuple(dict.fromkeys((*rejected, *unsupported)))

@@ -7,7 +7,7 @@ final (nft(8), "Chains"). The iptables priorities come from linux/netfilter_ipv4
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, field
 from enum import Enum, auto
 from functools import lru_cache
@@ -333,17 +333,22 @@ class Ruleset:
         *,
         interface: str = INTERFACE,
         hooks: Sequence[str] = LOCAL_HOOKS,
+        versions: Collection[int] = (4, 6),
     ) -> Iterator[FirewallRule]:
         """Yield each firewall rule that packets to or from a simulated host can reach.
 
         The rules are yielded in order, without duplicates. ``more_protocols`` lists the IP protocols that
-        the scenario sends in addition to the usual ones.
+        the scenario sends in addition to the usual ones, and ``versions`` lists its IP versions.
         """
         seen: set[int] = set()
         protocols = (*_SIMULATED_PROTOCOLS, *more_protocols)
-        for (_, hook), bases in self._bases.items():
-            for chain, chains in bases if hook in hooks else ():
-                yield from _reachable(chain, chains, seen, protocols, interface)
+
+        def applies(rule: FirewallRule) -> bool:
+            return rule.can_affect(protocols, interface) and rule.can_match(Field.VERSION, versions)
+
+        for (version, hook), bases in self._bases.items():
+            for chain, chains in bases if hook in hooks and version in versions else ():
+                yield from _reachable(chain, chains, seen, applies)
 
 
 class PacketWalk:
@@ -477,13 +482,13 @@ def _uses_conntrack(tables: Tables, families: frozenset[str]) -> bool:
 
 
 def _reachable(
-    chain: Chain, chains: dict[str, Chain], seen: set[int], protocols: tuple[int | str, ...], interface: str
+    chain: Chain, chains: dict[str, Chain], seen: set[int], applies: Callable[[FirewallRule], bool]
 ) -> Iterator[FirewallRule]:
     if id(chain) in seen:
         return
     seen.add(id(chain))
     for rule in chain.rules:
-        if rule.can_affect(protocols, interface):
+        if applies(rule):
             yield rule
             if rule.action in (Action.JUMP, Action.GOTO) and rule.target in chains:
-                yield from _reachable(chains[rule.target], chains, seen, protocols, interface)
+                yield from _reachable(chains[rule.target], chains, seen, applies)
