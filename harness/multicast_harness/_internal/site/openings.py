@@ -20,6 +20,8 @@ from multicast_harness._internal.site.linux_commands import HANDLE, LinuxCommand
 ALL_GROUPS = {4: "224.0.0.0/4", 6: "ff00::/8"}
 SAFE_NAME = re.compile(r"\w[\w./-]*")
 """Matches the names from the input that a command can contain without quotes."""
+FRONT_END_PROGRAMS = frozenset({"firewall-cmd", "ufw", "pvesh"})
+"""The programs that change the stored configuration of a firewall front end."""
 MANAGED_TABLES = {
     "proxmox-firewall": "proxmox-firewall rebuilds this table every 5 s and removes the rule; add an "
     "equivalent rule to the node's host.fw instead",

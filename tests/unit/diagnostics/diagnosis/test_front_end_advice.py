@@ -60,18 +60,19 @@ def cause_of(key, facts):
 )
 def test_command_uses_the_front_end(key, rules, command):
     cause = cause_of(key, [*cluster("udp"), LOST, *on_n1(rules)])
-    assert (cause.commands, len(cause.undo)) == ((command,), 1)
+    commands = (command, f"{command} --permanent") if "firewall-cmd" in command else (command,)
+    assert (cause.commands, len(cause.undo)) == (commands, len(commands))
     assert command in cause.kind.remedy
 
 
 def test_each_zone_is_changed_if_the_interface_is_unknown():
     zones = [command.split()[1] for command in cause_of(IGMP, on_n1(FIREWALLD)).commands]
-    assert sorted(zones) == ["--zone=internal", "--zone=public"]
+    assert sorted(set(zones)) == ["--zone=internal", "--zone=public"]
 
 
 def test_table_beside_a_front_end_needs_its_own_rule():
     commands = cause_of(IGMP, [*cluster("udp"), *on_n1(FIREWALLD + OWN_TABLE)]).commands
-    assert [command.split()[0] for command in commands] == ["nft", "firewall-cmd"]
+    assert [command.split()[0] for command in commands] == ["nft", "firewall-cmd", "firewall-cmd"]
 
 
 def test_legacy_rules_are_changed_with_the_legacy_tool():

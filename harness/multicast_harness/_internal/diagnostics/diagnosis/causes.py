@@ -107,6 +107,7 @@ DEFINITIONS = (
     membership.COROSYNC_SUSPENDED,
     membership.RING_UNSTABLE,
     quality.LINK_FLAPPING,
+    ports.ONE_WAY_LOSS,
     membership.LINK_DOWN,
     vrrp.VRRP_SETTINGS_DIFFER,
     vrrp.VRRP_TWO_MASTERS,

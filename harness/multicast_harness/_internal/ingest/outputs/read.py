@@ -378,6 +378,7 @@ def _parts(lines: Sequence[Line], host: str, command: str) -> list[_Part]:
             and is_pasted
             and not embedded_configs.CONFIG_START.match(line.text)
             and (named := _heading(lines, at))
+            and not _names_entry(lines, at, open_part)
         ):
             host, command, open_part = named, "", None
             continue
@@ -505,6 +506,14 @@ def _heading(lines: Sequence[Line], at: int) -> str:
     if not named or following is None:
         return ""
     return named if _starts_section(following.text) else ""
+
+
+def _names_entry(lines: Sequence[Line], at: int, part: _Part | None) -> bool:
+    """Return whether a word names an indented entry of a command's output, such as a zone of firewalld."""
+    if part is None or part.shape is None or part.shape.command is None or not part.command:
+        return False
+    following = lines[at + 1].text
+    return following.startswith(" ") and part.shape.begins.search(following) is not None
 
 
 def _starts_section(text: str) -> bool:

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.availability import Availability
+from multicast_harness._internal.analysis.verdicts.availability import Availability, clipped
 from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
 from multicast_harness._internal.analysis.verdicts.phrases import listed
 from multicast_harness._internal.analysis.verdicts.redundancy import DownLink, down_links, has_link_records
@@ -37,6 +37,7 @@ LONG_S = 600.0
 PROBE = "probe"
 _PROBE_GROUP = "239.192.3.20"
 _MAX_PAUSE = "10s"
+_STALL_S = 5.0
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -44,7 +45,8 @@ class Forecast:
     """The model's prediction for a variant that expects a healthy network.
 
     ``seen`` lists each node's views of membership and quorum after the cluster had time to form. ``symptom``
-    contains each node's worst view. ``failure`` is the first expectation that failed.
+    contains each node's worst view, and is stalled if the ring stalled at some time with all its members.
+    ``failure`` is the first expectation that failed.
     """
 
     variant: LoadedVariant
@@ -68,6 +70,8 @@ class Forecast:
         links = self.symptom.links
         if nodes := [node for node, down in observed.links.items() if down != links.get(node, down)]:
             yield f"the link states of {listed(nodes)}"
+        if observed.is_only_stalled and not self.symptom.is_stalled:
+            yield "the stall of the complete ring"
         probes = self.symptom.probes if not all(observed.probes.values()) else observed.probes
         if paths := [path for path, arrived in observed.probes.items() if probes.get(path) is not arrived]:
             yield f"the multicast that reaches {listed(receiver for _, receiver in paths)}"
@@ -145,7 +149,8 @@ def forecast(variant: LoadedVariant, batch: TimedBatch, traffic: Traffic) -> For
         history = History(prediction.records, plan)
         seen = {names[node]: frozenset(_views(history, cluster, node, names)) for node in cluster.hosts}
         worst = {node: min(views, key=_health) for node, views in seen.items() if views}
-        symptom = Symptom(size=len(seen), views=worst, links=_links(history, cluster, names))
+        links, is_stalled = _links(history, cluster, names), _has_stalled(Availability(history, cluster))
+        symptom = Symptom(size=len(seen), views=worst, links=links, is_stalled=is_stalled)
     return Forecast(
         variant=variant,
         plan=plan,
@@ -174,6 +179,21 @@ def _views(history: History, cluster: PlanCorosync, node: str, names: Mapping[st
             yield View(
                 members=frozenset(map(names.__getitem__, members)), count=len(members), is_quorate=is_quorate
             )
+
+
+def _has_stalled(availability: Availability) -> bool:
+    """Return whether a ring with all nodes stopped delivering messages or re-formed after ``SETTLED_S``."""
+    size = len(availability.cluster.hosts)
+    for node, pauses in availability.pauses.items():
+        was_whole = False
+        for (from_s, until_s), members in availability.rings(node):
+            is_whole = len(members) == size
+            stalls = clipped(pauses, max(from_s, SETTLED_S), until_s)
+            is_paused = any(end_s - start_s >= _STALL_S for start_s, end_s in stalls)
+            if is_whole and (is_paused or (was_whole and from_s > SETTLED_S)):
+                return True
+            was_whole = is_whole
+    return False
 
 
 def _links(

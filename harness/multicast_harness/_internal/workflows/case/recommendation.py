@@ -8,11 +8,16 @@ from dataclasses import replace
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause
 from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
 from multicast_harness._internal.reporting.case import CaseFix, FixStep, ReproductionStatus
+from multicast_harness._internal.site.openings import FRONT_END_PROGRAMS
 from multicast_harness._internal.workflows.case.reading import Reading
 from multicast_harness._internal.workflows.case.repair import Repair
 from multicast_harness._internal.workflows.case.simulation import Simulation
 
 _NOT_REPRODUCED = "the model predicts a failure that this fix removes, but it reproduced no observed symptom"
+_DIRECT_RULE = (
+    "in the model, a rule that accepts this traffic removes the failure; the firewall's front end would "
+    "discard such a rule, so these commands change the front end instead"
+)
 
 
 def recommend_fix(reading: Reading, simulation: Simulation) -> CaseFix | None:
@@ -25,7 +30,10 @@ def recommend_fix(reading: Reading, simulation: Simulation) -> CaseFix | None:
         return None
     first, repair = reading.faults[0], simulation.repair
     faults = [first, *(cause for cause in reading.assessment.faults if cause.key != first.key)]
-    repaired = [cause for cause in faults if repair is not None and _removes(repair, cause)]
+    repaired = [cause for cause in faults if repair is not None and repair.removes(cause.key)]
+    is_managed = repaired == [first] and _uses_front_end(first)
+    if is_managed:
+        repaired = []
     others = [cause for cause in faults if cause not in repaired]
     parts: list[CaseFix] = []
     if repair is not None and repaired:
@@ -37,7 +45,7 @@ def recommend_fix(reading: Reading, simulation: Simulation) -> CaseFix | None:
     remaining: list[str] = []
     for cause in others:
         if cause is first:
-            parts.insert(0, _remedy(cause))
+            parts.insert(0, replace(_remedy(cause), notes=(_DIRECT_RULE,) if is_managed else ()))
         elif cause.commands and not is_verified:
             parts.append(_remedy(cause))
         else:
@@ -51,8 +59,9 @@ def recommend_fix(reading: Reading, simulation: Simulation) -> CaseFix | None:
     )
 
 
-def _removes(repair: Repair, cause: Cause) -> bool:
-    return any(cause.key in keys for keys, _ in repair.causes)
+def _uses_front_end(cause: Cause) -> bool:
+    """Return whether a cause is fixed in a firewall front end, whose rules the model edits directly."""
+    return any(command.split()[0] in FRONT_END_PROGRAMS for command in cause.commands)
 
 
 def _unrepaired_hosts(repair: Repair, causes: Sequence[Cause]) -> Iterator[str]:

@@ -51,13 +51,19 @@ def regression_text(simulation: Simulation, report: CaseReport) -> str:
     failing, repair, reproduction = simulation.forecast, simulation.repair, simulation.reproduction
     if failing is None or reproduction.status is not ReproductionStatus.REPRODUCED:
         raise NoScenarioError(f"the model does not reproduce a fault. {reproduction.text}")
-    if repair is None or report.fix is None or not report.fix.is_verified:
+    is_repaired = (
+        repair is not None
+        and repair.fix.is_verified
+        and any(repair.removes(cause.key) for cause in report.causes[:1])
+    )
+    if repair is None or report.fix is None or not (report.fix.is_verified or is_repaired):
         raise NoScenarioError(
             "no fix for the diagnosed cause was verified in the model; use mcast import to write the faulty "
             "network alone"
         )
     base, fixed_s = scenario_sections(failing.variant), build(repair.variant).duration_s
-    fault: Data = {"role": FAULT, "about": f"{failing.describe()}.", "expect": [_symptom(failing)]}
+    expected = _symptom(failing, is_stall=simulation.is_stall)
+    fault: Data = {"role": FAULT, "about": f"{failing.describe()}.", "expect": [expected]}
     about = " ".join((f"{repair.fix.text}.", *(f"Not covered: {other}." for other in report.fix.remaining)))
     fix: dict[str, Data] = {"role": FIX, "about": about, "duration": duration(fixed_s)}
     fix |= variant_changes(base, scenario_sections(repair.variant))
@@ -74,20 +80,23 @@ def regression_text(simulation: Simulation, report: CaseReport) -> str:
     raise NoScenarioError(f"a lab cannot run this network: {problems[0].message}")
 
 
-def _symptom(failing: Forecast) -> Data:
+def _symptom(failing: Forecast, *, is_stall: bool) -> Data:
     """Return the most specific expectation that the faulty network meets in the model."""
     batch = TimedBatch(math.inf, lambda _: None)
-    for expectation in _candidates(failing):
+    for expectation in _candidates(failing, is_stall=is_stall):
         if is_healthy(build(edited(failing.variant, [(("expect",), [expectation])])), batch):
             return expectation
     raise NoScenarioError(f"no expectation can express the symptom: {failing.describe()}")
 
 
-def _candidates(failing: Forecast) -> Iterator[Data]:
+def _candidates(failing: Forecast, *, is_stall: bool) -> Iterator[Data]:
     cluster, symptom = cluster_of(failing.plan), failing.symptom
     if cluster is not None:
         check: dict[str, Data] = {"cluster": cluster.name, "at": duration(failing.plan.duration_s - 1)}
         names = dict(zip(failing.seen, cluster.hosts, strict=True))
+        stalled: Data = check | {"since": duration(SETTLED_S), "longest_pause": {"at_least": _MIN_PAUSE}}
+        if is_stall:
+            yield stalled
         if any(view.is_degraded(symptom.size) for view in symptom.views.values()):
             if not cluster.transport.needs_multicast and all(
                 len(seen) == 1 for seen in failing.seen.values()
@@ -98,7 +107,7 @@ def _candidates(failing: Forecast) -> Iterator[Data]:
         if any(symptom.links.values()):
             yield check | {"links": "down"}
         yield check | {"since": duration(SETTLED_S), "new_rings": {"at_least": 1}}
-        yield check | {"since": duration(SETTLED_S), "longest_pause": {"at_least": _MIN_PAUSE}}
+        yield stalled
     lost = [path for path, arrived in symptom.probes.items() if not arrived]
     if lost and failing.failure is not None and (first := failing.failure.first_wrong) is not None:
         last: dict[str, Data] = {"deliver": PROBE, "senders": [first.sender], "to": [first.receiver]}

@@ -41,6 +41,10 @@ class Repair:
     variant: LoadedVariant
     causes: tuple[tuple[Keys, tuple[FaultSite, ...]], ...]
 
+    def removes(self, key: str) -> bool:
+        """Return whether one of the changes removes the cause with the given key."""
+        return any(key in keys for keys, _ in self.causes)
+
 
 def find_repair(failing: Forecast, suspects: Sequence[str], batch: TimedBatch) -> Repair | None:
     """Return the first fix that removes a cause, trying the changes for the ``suspects`` first.

@@ -56,7 +56,10 @@ _NOT_COVERED = "The model does not cover this kind of fault ({}), so it can neit
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Simulation:
-    """The result of the model stage. ``findings`` and ``doubts`` are input for a second diagnosis."""
+    """The result of the model stage. ``findings`` and ``doubts`` are input for a second diagnosis.
+
+    ``is_stall`` is True if the observed symptom is a stall of the complete ring.
+    """
 
     reproduction: Reproduction
     plan: Plan | None = None
@@ -65,6 +68,7 @@ class Simulation:
     findings: tuple[ModelFinding, ...] = ()
     doubts: tuple[Assumption, ...] = ()
     assumptions: tuple[Assumption, ...] = ()
+    is_stall: bool = False
 
 
 def not_attempted(reason: str, observed: Symptom) -> Simulation:
@@ -109,8 +113,11 @@ def _with_host_interfaces(result: Simulation, renamed: Mapping[str, Mapping[str,
 
 
 def _demote_transient_match(result: Simulation, observed: Symptom) -> Simulation:
-    """Call a reproduction partial if the observed memberships are not those that the model reports."""
-    if result.forecast is None or result.reproduction.status is not Status.REPRODUCED:
+    """Call a reproduction partial if the observed memberships are not those that the model reports.
+
+    A stall is exempt, because a stalled ring usually breaks up later.
+    """
+    if result.forecast is None or result.is_stall or result.reproduction.status is not Status.REPRODUCED:
         return result
     worst = result.forecast.symptom.views
     if all(view.fits(worst.get(node, view)) for node, view in observed.views.items()):
@@ -162,6 +169,7 @@ def _simulate(variant: LoadedVariant, reading: Reading, observed: Symptom, batch
         plan=plan,
         forecast=predicted,
         assumptions=tuple(_relocated(predicted.assumptions, plan)),
+        is_stall=observed.is_only_stalled,
     )
     is_explained = (
         _unmodelled_cause(reading) is not None and result.reproduction.status is not Status.REPRODUCED
@@ -180,7 +188,7 @@ def _simulate(variant: LoadedVariant, reading: Reading, observed: Symptom, batch
     ):
         partial = replace(result.reproduction, status=Status.PARTLY_REPRODUCED, text=text)
         result = replace(result, reproduction=partial)
-    is_observed = observed.is_faulty or bool(reading.faults)
+    is_observed = observed.is_faulty or observed.is_stalled or bool(reading.faults)
     findings = tuple(_findings(result, predicted, reading, is_observed=is_observed))
     if not (findings or is_observed):
         reason = f"with the guesses listed here, the model predicts a failure: {predicted.describe()}"
@@ -196,7 +204,7 @@ def _partial_match(result: Simulation, predicted: Forecast, reading: Reading, ob
     Return an empty string for any other prediction.
     """
     best = next(iter(reading.assessment.faults), None)
-    if best is None or not result.repair or not any(best.key in keys for keys, _ in result.repair.causes):
+    if best is None or not result.repair or not result.repair.removes(best.key):
         return ""
     lead = "The model also fails, and works once this cause is removed"
     if not observed.is_faulty:
@@ -261,7 +269,7 @@ def _is_contradicted(reading: Reading, observed: Symptom) -> bool:
 def _compare(predicted: Forecast, reading: Reading, observed: Symptom) -> Reproduction:
     status, text = (
         _compare_symptom(predicted, reading, observed)
-        if observed.is_faulty
+        if observed.is_faulty or observed.is_stalled
         else _compare_without_symptom(predicted, reading, observed)
     )
     if status is Status.NOT_ATTEMPTED and predicted.failure is not None and _unmodelled_cause(reading):
@@ -286,11 +294,11 @@ def _compare_symptom(predicted: Forecast, reading: Reading, observed: Symptom) -
         return Status.NOT_ATTEMPTED, _NOT_COVERED.format(outside.key)
     if predicted.failure is not None:
         return Status.NOT_REPRODUCED, f"The model also fails, but its result differs in {differences}."
-    reason = (
-        "the cluster has recovered, and the model does not replay transient failures or changes"
-        if observed.is_past
-        else "the fault lies in equipment or settings that the model does not contain"
-    )
+    reason = "the fault lies in equipment or settings that the model does not contain"
+    if observed.is_past:
+        reason = "the cluster has recovered, and the model does not replay transient failures or changes"
+    elif observed.is_only_stalled:
+        reason = f"either the stall needs more load than the model sends, or {reason}"
     return Status.NOT_REPRODUCED, f"The configuration works in the model; {reason}."
 
 

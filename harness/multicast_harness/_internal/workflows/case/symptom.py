@@ -95,6 +95,11 @@ class Symptom:
         return self.has_cluster_fault or not all(self.probes.values())
 
     @property
+    def is_only_stalled(self) -> bool:
+        """Whether the ring is stalled although no node has lost a member, quorum or a link."""
+        return self.is_stalled and not self.has_cluster_fault
+
+    @property
     def is_split_brain(self) -> bool:
         """Whether two partitions that have no member in common both have quorum now."""
         partitions = {
@@ -115,8 +120,8 @@ class Symptom:
     def _directions(self) -> Iterator[str]:
         """Describe the loss that the link states do not show: partial loss, and loss in one direction."""
         receivers: dict[tuple[str, int, str], list[str]] = {}
-        for (link, sender, receiver), delivery in sorted(self.directions.items()):
-            reverse = self.directions.get(Direction(link, receiver, sender))
+        for direction, delivery in sorted(self.directions.items()):
+            (link, sender, receiver), reverse = direction, self.directions.get(direction.reverse())
             if delivery is Delivery.SOME:
                 receivers.setdefault(("loses some packets", link, sender), []).append(receiver)
             elif delivery is Delivery.NONE and reverse is Delivery.ALL:

@@ -13,6 +13,15 @@ FRONT_ENDS = ("firewalld", "ufw")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class FirewallZone:
+    """A zone of firewalld, the interfaces that are bound to it, and its other settings."""
+
+    name: str
+    interfaces: tuple[str, ...]
+    settings: frozenset[tuple[str, str]]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class FirewallRules(DescribedFact):
     """A host's ruleset. ``tool`` is iptables, ip6tables, nft or one of ``FRONT_ENDS``."""
 
@@ -22,6 +31,8 @@ class FirewallRules(DescribedFact):
     version: int | None = None
     """The IP version that the rules filter, or None for both."""
     listing: Listing = field(repr=False, hash=False)
+    zones: tuple[FirewallZone, ...] = field(default=(), repr=False, hash=False)
+    """All zones in the output of firewall-cmd, including those that are not in use."""
 
     @property
     def rules(self) -> tuple[ListedRule, ...]:

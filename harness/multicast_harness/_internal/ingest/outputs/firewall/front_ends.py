@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.firewall import FirewallRules
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.firewall import FirewallRules, FirewallZone
 from multicast_harness._internal.diagnostics.diagnosis.facts import Family, Filtered
 from multicast_harness._internal.diagnostics.diagnosis.review.gaps import GapKind
 from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
@@ -47,18 +47,34 @@ def _zones(sheet: ParseContext) -> None:
         if line.text:
             sheet.at(line)
     known = [zone for zone in zones if "target" in zone[2]]
+    defined = tuple(
+        FirewallZone(
+            name=name,
+            interfaces=tuple(values.get("interfaces", "").split()),
+            settings=frozenset(item for item in values.items() if item[0] != "interfaces"),
+        )
+        for name, _, values in known
+    )
     known = [zone for zone in known if "(" in zone[1].text] or known  # --list-all-zones adds unused zones
     for version in (4, 6) if known else ():
-        _keep(sheet, known[0][1], "firewalld", version, translate_zones(known, version))
+        _keep(sheet, known[0][1], "firewalld", version, translate_zones(known, version), zones=defined)
 
 
-def _keep(sheet: ParseContext, line: Line, tool: str, version: int, rules: Iterable[ListedRule]) -> None:
+def _keep(
+    sheet: ParseContext,
+    line: Line,
+    tool: str,
+    version: int,
+    rules: Iterable[ListedRule],
+    *,
+    zones: tuple[FirewallZone, ...] = (),
+) -> None:
     # The front ends do not list their built-in rules for ICMPv6, so these packets are assumed to pass.
     built_in = [f"-A {chain} -p ipv6-icmp -j ACCEPT" for chain in ("INPUT", "OUTPUT") if version == 6]
     start = (ListedRule(text=text, line=line.number) for text in ("*filter", *built_in))
     listing = Listing(tool="iptables" if version == 4 else "ip6tables", rules=(*start, *rules))
     fact = FirewallRules(
-        where=sheet.block.host, at=sheet.at(line), tool=tool, version=version, listing=listing
+        where=sheet.block.host, at=sheet.at(line), tool=tool, version=version, listing=listing, zones=zones
     )
     if version == 4:
         sheet.facts += default_filters(sheet, fact, Family.IGMP, skipped=(Filtered.PROBE,))

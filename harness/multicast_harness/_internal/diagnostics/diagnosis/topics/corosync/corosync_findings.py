@@ -115,8 +115,38 @@ def _has_lost_contact(case: FactIndex, name: str) -> bool:
     return is_stopped(host) or is_apart or any(link.lost or link.faulty for link in host.all(ClusterLink))
 
 
+def _ways_out(case: FactIndex, config: CorosyncSettings, usual: CorosyncSettings) -> str:
+    """Describe how to make either of two configurations the only one, starting with the newer one."""
+    if config.is_running or config.where == usual.where:
+        return (
+            "install the same corosync.conf, with one config_version, on all nodes, and restart corosync on "
+            "each node that runs with other settings"
+        )
+    first, second = sorted((usual, config), key=lambda found: -_version(dict(found.settings)))
+    return f"either {_adoption(case, first)}; or {_adoption(case, second)}"
+
+
+def _adoption(case: FactIndex, reference: CorosyncSettings) -> str:
+    """Describe the steps that bring all nodes to one configuration, including the ring addresses in it."""
+    wanted = _effective(case, reference)
+    files = [config for config in case.all(CorosyncSettings) if config.where and not config.is_running]
+    nodes = join_names(config.where for config in files if _effective(case, config) != wanted)
+    version = f" (config_version {wanted[_VERSION]})" if _VERSION in wanted else ""
+    steps = [f"copy corosync.conf{version} from {reference.where} to {nodes}"]
+    for name, node in case.derived(ClusterStatus).nodes.items():
+        host = case.derived(host_states)[name]
+        for key, value in wanted.items() if node and host.addresses else ():
+            is_own = node is not None and key.startswith(f"node.{node.nodeid}.") and key.endswith("_addr")
+            if is_own and any(address not in host.addresses for address in parse_ip_address(value)):
+                steps.append(f"give {name} the address {value}")
+    return f"{', '.join(steps)}, and restart corosync on {nodes}"
+
+
 def _mismatch(
-    config: CorosyncSettings, usual: Sequence[CorosyncSettings], differing: Mapping[str, tuple[str, str]]
+    case: FactIndex,
+    config: CorosyncSettings,
+    usual: Sequence[CorosyncSettings],
+    differing: Mapping[str, tuple[str, str]],
 ) -> RuleFinding:
     others = join_names(other.where for other in usual if other.where != config.where) or "its other copy"
     listed = [f"{key} is {own} instead of {value}" for key, (own, value) in differing.items()]
@@ -135,9 +165,7 @@ def _mismatch(
         else "cat /etc/corosync/corosync.conf",
         at=f"on {config.where} and on {usual[0].where}",
         tells="compare the two outputs",
-        remedy=(
-            f"decide which version is right, install it on all nodes, and restart corosync on {config.where}"
-        ),
+        remedy=_ways_out(case, config, usual[0]),
     )
 
 
@@ -149,7 +177,7 @@ def find_differing_settings(case: FactIndex) -> Iterator[Graded]:
         is_affected = any(_has_lost_contact(case, other.where) for other in (config, *usual))
         if is_separating or (plain and not config.is_running):
             weight = (Weight.PROVES if is_affected else Weight.POINTS) if is_separating else Weight.SUGGESTS
-            yield weight, _mismatch(config, usual, plain)
+            yield weight, _mismatch(case, config, usual, plain)
 
 
 def find_differing_versions(case: FactIndex) -> Iterator[Graded]:
@@ -224,7 +252,7 @@ def find_differing_crypto(case: FactIndex) -> Iterator[Graded]:
         if crypto := {key: values for key, values in differing.items() if key in _CRYPTO}:
             yield (
                 Weight.PROVES if _has_lost_contact(case, config.where) else Weight.POINTS,
-                _mismatch(config, usual, crypto),
+                _mismatch(case, config, usual, crypto),
             )
     configs = case.all(CorosyncSettings)
     secured = {c.where for c in configs if any(_effective(case, c)[key] != "none" for key in _CRYPTO)}

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.firewall import FirewallRules, FirewallZone
 from multicast_harness._internal.diagnostics.diagnosis.facts import Family, Filtered, HostFilter
 from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.flows import (
@@ -18,6 +19,7 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.flows imp
     HostFlow,
     Purpose,
     filtered_flows,
+    host_flows,
 )
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.host_firewall import (
     Blocker,
@@ -32,6 +34,7 @@ from multicast_harness._internal.site.firewall import Table
 from multicast_harness._internal.site.openings import (
     ADDRESS_RESOLUTION,
     ALL_GROUPS,
+    FRONT_END_PROGRAMS,
     MEMBERSHIP,
     SAFE_NAME,
     ChainAddress,
@@ -56,10 +59,15 @@ _HOP_BY_HOP = 0
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Advice:
-    """The commands that change a firewall, and those that revert the change. Both are empty if unknown."""
+    """The commands that change a firewall, and those that revert the change. Both are empty if unknown.
+
+    ``difference`` is a clause that describes how the host differs from its peers, if the commands remove that
+    difference.
+    """
 
     commands: tuple[str, ...] = ()
     undo: tuple[str, ...] = ()
+    difference: str = ""
 
 
 def advise(case: FactIndex, host: str, flows: Iterable[HostFlow]) -> Advice:
@@ -69,12 +77,16 @@ def advise(case: FactIndex, host: str, flows: Iterable[HostFlow]) -> Advice:
     """
     firewall = case.derived(host_firewalls).get(host)
     changes: dict[str, str] = {}
+    differences = []
     for flow in flows:
         for blocker in firewall.blockers(flow) if firewall else ():
-            if not (needed := _changes(blocker, flow)):
+            difference, moves = _zone_change(case, blocker, flow)
+            if not (needed := moves or _changes(blocker, flow)):
                 return Advice()
             changes.update(needed)
-    return Advice(commands=tuple(changes), undo=tuple(reversed(changes.values())))
+            differences.append(difference)
+    undo = tuple(reversed(changes.values()))
+    return Advice(commands=tuple(changes), undo=undo, difference=join_names(differences))
 
 
 def format_remedy(traffic: str, advice: Mapping[str, Advice]) -> str:
@@ -82,7 +94,12 @@ def format_remedy(traffic: str, advice: Mapping[str, Advice]) -> str:
     hosts: dict[tuple[str, ...], list[str]] = {}
     for host, own in advice.items():
         hosts.setdefault(own.commands, []).append(host or "the host")
-    text = f"allow {traffic} on {join_names(advice) or 'the host'}, and make the change permanent"
+    text = f"allow {traffic} on {join_names(advice) or 'the host'}"
+    if differences := join_names(own.difference for own in advice.values()):
+        text += f", where {differences}"
+    programs = {command.split()[0] for commands in hosts for command in commands}
+    if () in hosts or not programs <= FRONT_END_PROGRAMS:
+        text += ", and make the change permanent"
     parts = [
         (f"on {join_names(names)}, " if len(hosts) > 1 else "") + "; ".join(commands)
         for commands, names in hosts.items()
@@ -156,10 +173,56 @@ def _table(blocker: Blocker) -> Table:
     return next(table for table in blocker.firewall.listing.tables if table.chains.get(base.name) is base)
 
 
+def _dropping_chain(blocker: Blocker) -> str:
+    owners = (name for name, chain in _table(blocker).chains.items() if blocker.result.drop in chain.rules)
+    return next(owners, blocker.result.chain.name)
+
+
+def _zones(case: FactIndex, host: str) -> tuple[FirewallZone, ...]:
+    return next((fact.zones for fact in case.all(FirewallRules) if fact.where == host and fact.zones), ())
+
+
+def _zone_change(case: FactIndex, blocker: Blocker, flow: HostFlow) -> tuple[str, _Changes]:
+    """Move a ring interface to the firewalld zone that accepts the cluster's traffic on all other nodes.
+
+    Return the difference and the commands. Both are empty unless the zone has the same settings on all nodes.
+    """
+    host, interface = blocker.firewall.where, flow.interface
+    dropping = _ZONE_CHAIN.fullmatch(_dropping_chain(blocker))
+    if dropping is None or not flow.link or not SAFE_NAME.fullmatch(interface):
+        return "", []
+    usual = set()
+    for node in case.traffic.peers(host, flow.link):
+        peer = case.traffic.name_of(node.nodeid or node.name)
+        name, firewall = case.traffic.interface(peer, flow.link), case.derived(host_firewalls).get(peer)
+        bound = [zone for zone in _zones(case, peer) if name in zone.interfaces]
+        flows = [other for other in host_flows(case, peer) if other.link == flow.link]
+        if not bound or firewall is None or any(map(firewall.drop, flows)):
+            return "", []
+        usual.add((bound[0].name, bound[0].settings))
+    own = _zones(case, host)
+    target = next((zone.name for zone in own if usual == {(zone.name, zone.settings)}), dropping["zone"])
+    if target == dropping["zone"]:
+        return "", []
+    is_bound = any(interface in zone.interfaces for zone in own)
+    undo = f"--zone={dropping['zone']} --change" if is_bound else f"--zone={target} --remove"
+    return (
+        f"{interface} is in the firewalld zone {dropping['zone']} instead of {target} as on the other nodes",
+        _with_permanent(
+            f"firewall-cmd --zone={target} --change-interface={interface}",
+            f"firewall-cmd {undo}-interface={interface}",
+        ),
+    )
+
+
+def _with_permanent(command: str, undo: str) -> _Changes:
+    """Repeat a command for firewalld's permanent configuration, without which a reload reverts the change."""
+    return [(command, undo), (f"{command} --permanent", f"{undo} --permanent")]
+
+
 def _changes(blocker: Blocker, flow: HostFlow) -> _Changes:
     result, tool, table, opening = blocker.result, blocker.firewall.tool, _table(blocker), _opening(flow)
-    owners = (name for name, chain in table.chains.items() if result.drop in chain.rules)
-    dropping_chain = next(owners, result.chain.name)
+    dropping_chain = _dropping_chain(blocker)
     is_zoned = result.table == "filter" and "INPUT_ZONES" in table.chains and "_direct" not in dropping_chain
     if "firewalld" in {tool, result.table} or (is_zoned and not flow.is_outgoing):
         return _firewalld(blocker, dropping_chain, opening)
@@ -195,7 +258,7 @@ def _firewalld(blocker: Blocker, dropping_chain: str, opening: Opening) -> _Chan
         names += (rule.target for rule in bound if rule.can_match(Field.IN_INTERFACE, [blocker.interface]))
     found = next(filter(None, map(_ZONE_CHAIN.fullmatch, names)), None)
     zone, early = found.groups() if found else ("", "")
-    return [firewalld_commands(opening, zone, precedes_denials=bool(early))]
+    return _with_permanent(*firewalld_commands(opening, zone, precedes_denials=bool(early)))
 
 
 def _ufw(blocker: Blocker, flow: HostFlow, opening: Opening) -> _Changes:

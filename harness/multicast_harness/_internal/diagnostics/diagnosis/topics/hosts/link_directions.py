@@ -44,6 +44,10 @@ class Direction(NamedTuple):
     sender: str
     receiver: str
 
+    def reverse(self) -> Direction:
+        """Return the opposite direction of the same link."""
+        return Direction(self.link, self.receiver, self.sender)
+
 
 class Delivery(StrEnum):
     """How many of the packets in one direction arrive."""
@@ -79,7 +83,7 @@ def link_directions(case: FactIndex) -> dict[Direction, Delivery]:
     is_stalled = is_stalled_now(case.timeline, case.facts)
     directions = {}
     for direction, near in ends.items():
-        far = ends.get(Direction(direction.link, direction.receiver, direction.sender))
+        far = ends.get(direction.reverse())
         if far is None:
             is_calm = not (is_stalled or near.has_recovered or lost_pongs(near.status))
             delivery = Delivery.ALL if near.status.connected and is_calm else None

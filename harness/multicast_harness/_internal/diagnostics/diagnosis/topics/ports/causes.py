@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from functools import partial
 
-from multicast_harness._internal.diagnostics.diagnosis.cause_types import KnownCause
+from multicast_harness._internal.diagnostics.diagnosis.cause_types import KnownCause, Level
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import EventKind as K
 from multicast_harness._internal.diagnostics.diagnosis.graded_findings import graded
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight, define, rule
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.flows import Purpose
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts import log_host_findings as host_logs
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts import path_findings as paths
+from multicast_harness._internal.diagnostics.diagnosis.topics.ports import direction_findings as directions
 from multicast_harness._internal.diagnostics.diagnosis.topics.ports import port_findings as ports
 from multicast_harness._internal.diagnostics.diagnosis.topics.ports import (
     switch_path_findings as switch_paths,
@@ -218,4 +219,22 @@ BRIDGE_LOOP = define(
     ),
     rule(W.POINTS, host_logs.find_kernel_events(K.BRIDGE_LOOP), _COINCIDES),
     rule(W.FITS, host_logs.find_kernel_events(K.BRIDGE_LOOP, is_decisive=False), _UNCERTAIN),
+)  # fmt: skip
+
+ONE_WAY_LOSS = define(
+    KnownCause(
+        key="one-way-loss",
+        title="a corosync link loses all packets in one direction",
+        command="tcpdump -c 20 -ni any src host ADDRESS",
+        at="on both ends of the link, with the address of the node whose packets are lost",
+        tells=(
+            "packets that leave one node and do not reach the other are lost in a transceiver, a cable or a "
+            "switch; otherwise a route or a filter on one of the nodes drops them"
+        ),
+        remedy="check the transceivers, cables and switch ports, and replace the part that fails",
+        level=Level.SYMPTOM,
+        explains=("link-down", "path-loses", "ring-unstable", "node-absent"),
+    ),
+    rule(W.POINTS, directions.find_one_way_loss,
+         "both ends send pings at the same rate, even while the link is down"),
 )  # fmt: skip

@@ -160,7 +160,14 @@ def find_filtered_multicast(case: FactIndex) -> Iterable[RuleFinding | None]:
 def find_low_rate_limits(case: FactIndex) -> Iterable[RuleFinding | None]:
     """Find low storm control levels on the ports of a cluster that has symptoms."""
     found = _problems(case, PortRestriction.MAY_DROP) if case.has_symptoms else ()
-    return _describe((problem, site) for problem, site in found if problem.is_ample_limit is False)
+    low = [(problem, site) for problem, site in found if problem.is_ample_limit is False]
+    ports: dict[str, list[str]] = {}
+    for problem, _ in low:
+        ports.setdefault(problem.where or "the switch", []).append(problem.port)
+    place = join_names(f"{join_names(names)} of {switch}" for switch, names in ports.items())
+    title = f"multicast storm control on {place} drops bursts of cluster messages"
+    remedy = f"raise or remove the multicast storm control limit on {place}"
+    return [finding and replace(finding, title=title, remedy=remedy) for finding in _describe(low)]
 
 
 def find_isolated_ports(case: FactIndex) -> Iterable[RuleFinding | None]:
