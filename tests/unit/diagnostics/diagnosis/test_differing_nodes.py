@@ -1,8 +1,13 @@
 """A node that differs from its peers is named, with advice that leaves all nodes alike."""
 
+import json
+
 import pytest
 from multicast_harness import diagnose_case
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
+from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.switch_findings import (
+    find_snooping_enabled,
+)
 from test_observed_symptom import statistics, status
 
 NODES = (1, 2, 3)
@@ -91,3 +96,15 @@ def test_model_accepts_the_stock_ipv6_rule_and_the_fix_uses_firewalld(tmp_path):
     report = diagnose(tmp_path, {n: firewalld(is_bound=n < 3) for n in NODES}, within_s=120).report
     assert report.reproduction.status.value == "reproduced"
     assert {command.split()[0] for step in report.fix.steps for command in step.commands} == {"firewall-cmd"}
+
+
+@pytest.mark.parametrize(("port", "is_cited"), [("eth0", True), ("eth1", False)])
+def test_only_bridges_on_the_path_are_cited_for_snooping(tmp_path, port, is_cited):
+    bridge = {"ifname": "br0", "flags": ["UP"], "mtu": 1500}
+    bridge["linkinfo"] = {"info_kind": "bridge", "info_data": {"mcast_snooping": 1, "mcast_querier": 0}}
+    cards = [{"ifname": name, "flags": ["UP"], "mtu": 1500} for name in ("eth0", "eth1")]
+    links = [bridge, *(card | {"master": "br0"} if card["ifname"] == port else card for card in cards)]
+    outputs = {"ip -j -d link show": json.dumps(links) + "\n"}
+    outputs["cat /etc/corosync/corosync.conf"] = configuration().replace("knet", "udp")
+    facts = diagnose(tmp_path, dict.fromkeys(NODES, outputs)).reading.facts
+    assert (find_snooping_enabled(facts) is not None) is is_cited

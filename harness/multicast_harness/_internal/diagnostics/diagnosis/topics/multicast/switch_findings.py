@@ -18,7 +18,10 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     TrunkLacks,
 )
 from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names, make_finding
-from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import has_known_path
+from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import (
+    cluster_paths,
+    has_known_path,
+)
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.probe_findings import (
     is_link_local_alias,
 )
@@ -78,8 +81,26 @@ def find_snooping_enabled(case: FactIndex) -> RuleFinding | None:
 
 
 def _snooping_in_cluster_vlan(case: FactIndex) -> list[Snooping]:
-    """Return the snooping switches, without the VLANs that the nodes' ports show to be unrelated."""
-    return [switch for switch in case.snooping_switches if case.derived(ClusterPorts).may_use(switch.vlan)]
+    """Return the snooping switches, without the VLANs and host bridges that the cluster does not use."""
+    cabling, unused = case.derived(ClusterPorts), case.derived(_unused_bridges)
+    return [
+        switch
+        for switch in case.snooping_switches
+        if cabling.may_use(switch.vlan) and switch.where not in unused
+    ]
+
+
+def _unused_bridges(case: FactIndex) -> set[str]:
+    """Return the nodes' bridges and other interfaces that lie outside the known paths, as "NAME of HOST"."""
+    paths = () if case.traffic.flows or case.traffic.vrrp else case.derived(cluster_paths)
+    unused = set()
+    for host in {path.host.name: path.host for path in paths}.values():
+        stacks = [path.stack for path in paths if path.host is host]
+        used = {layer.name for stack in stacks for layer in stack}
+        for interface in host.interfaces.values() if all(stacks) else ():
+            if used.isdisjoint(layer.name for layer in host.stack(interface)):
+                unused.add(f"{interface.name} of {host.name}")
+    return unused
 
 
 def find_local_querier_enabled(case: FactIndex) -> RuleFinding | None:
