@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
-from ipaddress import IPv4Address, IPv6Address, ip_interface, ip_network
+from functools import partial
+from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_interface, ip_network
+from itertools import pairwise
 from statistics import mode
 
+from multicast_harness._internal.engine.netns.replica.paths import Path
 from multicast_harness._internal.site.linux_commands import LinuxCommand, command
 from multicast_harness._internal.workflows.replica.kernel_state.comparison import (
     Candidate,
@@ -17,9 +21,10 @@ from multicast_harness._internal.workflows.replica.kernel_state.comparison impor
 from multicast_harness._internal.workflows.replica.kernel_state.link_listing import Address, Link
 from multicast_harness._internal.workflows.replica.kernel_state.link_suspects import missing_interface
 from multicast_harness._internal.workflows.replica.kernel_state.links import add_address
-from multicast_harness._internal.workflows.replica.kernel_state.model import StateClass
+from multicast_harness._internal.workflows.replica.kernel_state.model import Change, StateClass
 from multicast_harness._internal.workflows.replica.kernel_state.routing import Route, route_groups
 
+_Network = IPv4Network | IPv6Network
 _MULTICAST = (ip_network("224.0.0.0/4"), ip_network("ff00::/8"))
 
 
@@ -187,7 +192,88 @@ def extra_routes(comparison: Comparison) -> Iterator[Candidate]:
             else:
                 reset, undo = route.command("del"), route.command("add")
             text, is_shared = f'the route "{route.row}"', comparison.is_shared(route.command("add"))
-            yield Candidate(StateClass.ROUTE, text, route.row, [reset], [undo], is_shared)
+            found = Candidate(StateClass.ROUTE, text, route.row, [reset], [undo], is_shared)
+            if _is_wide(comparison, route.destination):
+                found.exceptions = partial(_route_exceptions, comparison.host, route)
+            yield found
+
+
+def narrow_rule(comparison: Comparison, found: Candidate) -> None:
+    """Add the alternatives to deleting a routing rule: deleting one of its routes, or an exception."""
+    argv = found.commands[0].argv
+    options = dict(pairwise(argv))
+    selected = ip_network("::/0" if "-6" in argv else "0.0.0.0/0")
+    if "not" not in argv:
+        with suppress(ValueError):
+            selected = ip_network(options.get("to", ""), strict=False)
+    found.parts = [
+        route.row
+        for route in comparison.host.routing.routes
+        if route.options.get("table", "main") == options.get("lookup")
+        and _contains(selected, route.destination)
+    ]
+    # A rule for certain ports, or one that only rejects certain senders, has no other purpose to preserve.
+    is_general = {"sport", "dport"}.isdisjoint(argv) and not {"lookup", "to"}.isdisjoint(argv)
+    priority = int(options["priority"]) if options["priority"].isdecimal() else 0
+    if is_general and priority > 1 and _is_wide(comparison, selected):
+        found.exceptions = partial(_rule_exceptions, comparison.host, selected, priority, found.text)
+
+
+def _contains(outer: _Network, inner: _Network) -> bool:
+    return outer.prefixlen <= inner.prefixlen and inner.network_address in outer
+
+
+def _is_wide(comparison: Comparison, network: _Network) -> bool:
+    """Return whether a prefix is a default route, or covers more than a subnet of the cluster."""
+    covered = (subnet for subnet in comparison.subnets if _contains(network, subnet))
+    return not network.prefixlen or any(subnet != network for subnet in covered)
+
+
+def _remote_networks(host: Host, paths: Sequence[Path], within: _Network) -> list[_Network]:
+    """Return the connected subnets that contain the other ends of some paths, or else their addresses."""
+    connected = [address.subnet.network for _, address in host.cluster_addresses]
+    networks = []
+    for path in paths:
+        remote = path.destination if path.sender == host.name else path.source
+        networks.append(next((subnet for subnet in connected if remote in subnet), ip_network(remote)))
+    return [network for network in dict.fromkeys(networks) if _contains(within, network)]
+
+
+def _route_exceptions(host: Host, route: Route, paths: Sequence[Path]) -> list[Change]:
+    """Return the more specific routes with which some paths bypass a route, as one change."""
+    added = []
+    for network in _remote_networks(host, paths, route.destination):
+        if table := route.options.get("table"):
+            added.append(Route(type="throw", destination=network, options={"table": table}, row=route.row))
+            continue
+        # The main table is the last one with routes, so the exception must name the next best route.
+        usable = (other for other in host.routing.routes if other.is_plain and other is not route)
+        others = [other for other in usable if _contains(other.destination, network)]
+        others = [other for other in others if other.options.get("dev") in host.cluster_links]
+        best = max(others, key=lambda other: other.destination.prefixlen, default=None)
+        if best is not None and best.destination != network:
+            added.append(replace(best, destination=network))
+    change = Change(
+        commands=tuple(each.command("add") for each in added),
+        undo=tuple(each.command("del") for each in added),
+        summary=f'exempt {", ".join(str(each.destination) for each in added)} from the route "{route.row}"',
+    )
+    return [change] if added else []
+
+
+def _rule_exceptions(
+    host: Host, selected: _Network, priority: int, text: str, paths: Sequence[Path]
+) -> list[Change]:
+    """Return the earlier rules that select the main table for some paths, as one change."""
+    networks = _remote_networks(host, paths, selected)
+    tool = ("ip", "-6", "rule") if selected.version == 6 else ("ip", "rule")
+    rules = [("priority", priority - 1, "to", network, "lookup", "main") for network in networks]
+    change = Change(
+        commands=tuple(command(*tool, "add", *rule) for rule in rules),
+        undo=tuple(command(*tool, "del", *rule) for rule in rules),
+        summary=f"exempt {', '.join(map(str, networks))} from {text}",
+    )
+    return [change] if networks else []
 
 
 def _is_connected(host: Host, route: Route) -> bool:

@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from ipaddress import IPv4Address, IPv6Address
 from itertools import product
 
+from multicast_harness._internal.engine.netns.replica.paths import Path
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 from multicast_harness._internal.workflows.replica.kernel_state.link_listing import Address, Link
 from multicast_harness._internal.workflows.replica.kernel_state.links import Links, lower_links, stack
 from multicast_harness._internal.workflows.replica.kernel_state.listings import Entry, Option, Row
-from multicast_harness._internal.workflows.replica.kernel_state.model import StateClass, Step
+from multicast_harness._internal.workflows.replica.kernel_state.model import Change, StateClass, Step
 from multicast_harness._internal.workflows.replica.kernel_state.routing import Routing
 
 
@@ -109,7 +110,8 @@ class Candidate:
 
     ``blocks`` lists the interfaces and IP versions that lose their addresses or routes because of this
     setting. ``needs`` names the interface and version to which this reset adds state. If that pair is
-    blocked, the reset becomes a part of the reset that it depends on.
+    blocked, the reset becomes a part of the reset that it depends on. ``parts`` holds the rows of the
+    settings whose resets have only a part of this reset's effect.
     """
 
     state_class: StateClass
@@ -121,6 +123,9 @@ class Candidate:
     blocks: Sequence[tuple[str, int]] = ()
     needs: tuple[str, int] | None = None
     connects: str = ""
+    parts: Sequence[Row] = ()
+    exceptions: Callable[[Sequence[Path]], Sequence[Change]] | None = None
+    """Returns the changes that exempt only some paths from the setting."""
 
 
 class Comparison:

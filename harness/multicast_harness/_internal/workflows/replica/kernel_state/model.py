@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from enum import StrEnum
+from enum import Enum, StrEnum, auto
 from ipaddress import IPv4Address, IPv4Interface, IPv6Address, IPv6Interface
 
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.netns.replica.paths import Path
 from multicast_harness._internal.site.firewall import RuleLine
 from multicast_harness._internal.site.linux_commands import LinuxCommand
+from multicast_harness._internal.site.openings import ChainAddress, Opening
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -50,12 +51,56 @@ class Edit:
     text: str
 
 
+class Owner(Enum):
+    """The tool or the files from which a setting returns after a reboot."""
+
+    PROXMOX = auto()
+    FIREWALLD = auto()
+    UFW = auto()
+    DOCKER = auto()
+    RULE_FILE = auto()
+    NETWORK_FILE = auto()
+    SYSCTL_FILE = auto()
+    VPN = auto()
+    OTHER_PROGRAM = auto()
+    UNKNOWN = auto()
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LastingChange:
-    """A change for the tool that owns a setting. ``lines`` are its commands, or the lines of its file."""
+    """A change for the tool that owns a setting. ``lines`` are its commands, or the lines of its file.
+
+    ``path`` is a file on the host, and ``cited`` holds the numbers of its responsible lines. ``undone_by``
+    names the events that revert the temporary commands.
+    """
 
     text: str
     lines: tuple[str, ...] = ()
+    owner: Owner = Owner.UNKNOWN
+    path: str = ""
+    cited: tuple[int, ...] = ()
+    undone_by: str = "a reboot"
+    note: str = ""
+    is_needed: bool = True
+    """False if the configuration is correct, and only the running state differs."""
+    is_shared: bool = False
+    """True if all nodes read the same file, so that the user changes it only once."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Exemption:
+    """The packets that a change accepts at the top of a firewall chain."""
+
+    chain: ChainAddress
+    openings: tuple[Opening, ...]
+
+    @property
+    def matches(self) -> tuple[str, ...]:
+        """The match of each new rule, in the syntax of the chain's tool."""
+        matches: list[str] = []
+        for opening in self.openings:
+            matches += self.chain.matches(opening)
+        return tuple(dict.fromkeys(matches))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -74,6 +119,9 @@ class Change:
     instruction: str = ""
     lasting: LastingChange | None = None
     """The change that survives a reboot, if ``commands`` affect only the running host."""
+    summary: str = ""
+    """The effect of a repair as an imperative phrase, if the repair leaves the setting in place."""
+    exemption: Exemption | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

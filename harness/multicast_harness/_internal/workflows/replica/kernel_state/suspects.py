@@ -6,14 +6,16 @@ settings are reset to the default, and a peer's unusual value is not copied, bec
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
-from multicast_harness._internal.site.linux_commands import LinuxCommand
+from multicast_harness._internal.engine.netns.replica.paths import Path
 from multicast_harness._internal.workflows.replica.kernel_state.address_suspects import (
     extra_addresses,
     extra_routes,
     missing_addresses,
     missing_routes,
+    narrow_rule,
 )
 from multicast_harness._internal.workflows.replica.kernel_state.comparison import Candidate, Comparison, Host
 from multicast_harness._internal.workflows.replica.kernel_state.link_suspects import (
@@ -25,8 +27,8 @@ from multicast_harness._internal.workflows.replica.kernel_state.link_suspects im
     mtus,
     vlans,
 )
-from multicast_harness._internal.workflows.replica.kernel_state.listings import Option
-from multicast_harness._internal.workflows.replica.kernel_state.model import Change, Suspect
+from multicast_harness._internal.workflows.replica.kernel_state.listings import Entry, Option
+from multicast_harness._internal.workflows.replica.kernel_state.model import Change, StateClass, Suspect
 
 _COPIED_FROM = {
     "net.ipv4.conf.*.forwarding": "net.ipv4.ip_forward",
@@ -37,7 +39,11 @@ _COPIED_FROM = {
 
 
 def find_suspects(comparison: Comparison) -> list[Suspect]:
-    """Return the suspects in an order in which their resets can be combined, those that no peer has first."""
+    """Return the suspects in an order in which their resets can be combined.
+
+    The search prefers earlier suspects. The settings that no peer has come first, and a reset follows the
+    resets that have only a part of its effect.
+    """
     # An item is deleted before any change that would delete it implicitly, and missing state is added last.
     finders = (
         *(identities, _options, _entries, extra_routes, extra_addresses, duplicate_macs, masters, mtus),
@@ -52,7 +58,18 @@ def find_suspects(comparison: Comparison) -> list[Suspect]:
                 blockers[-1].undo[:0] = found.undo
             else:
                 candidates.append(found)
-    return [_suspect(comparison.host, each) for each in sorted(candidates, key=lambda each: each.is_shared)]
+    ranked = sorted(candidates, key=lambda each: each.is_shared)
+    return [_suspect(comparison.host, each) for each in _parts_first(ranked)]
+
+
+def _parts_first(candidates: Sequence[Candidate]) -> list[Candidate]:
+    by_row = {each.row: each for each in candidates}
+    ordered: dict[int, Candidate] = {}
+    for found in candidates:
+        parts = [by_row[row] for row in found.parts if row in by_row]
+        for each in (*parts, found):
+            ordered.setdefault(id(each), each)
+    return list(ordered.values())
 
 
 def _suspect(host: Host, found: Candidate) -> Suspect:
@@ -63,6 +80,14 @@ def _suspect(host: Host, found: Candidate) -> Suspect:
         if any(number in each.argv for each in found.commands):
             instruction = f"in these commands, replace the table number {number} with {name}"
     connects = (found.connects,) if found.connects else ()
+    reset = Change(
+        commands=tuple(found.commands), undo=tuple(found.undo), connects=connects, instruction=instruction
+    )
+
+    def repairs(paths: Sequence[Path]) -> list[Change]:
+        exceptions = found.exceptions(paths) if found.exceptions else ()
+        return [replace(change, instruction=instruction) for change in (*exceptions, reset)]
+
     return Suspect(
         host=host.name,
         state_class=found.state_class,
@@ -70,9 +95,8 @@ def _suspect(host: Host, found: Candidate) -> Suspect:
         quote=str(found.row),
         file=found.row.file,
         line=found.row.line,
-        reset=Change(
-            commands=tuple(found.commands), undo=tuple(found.undo), connects=connects, instruction=instruction
-        ),
+        reset=reset,
+        repairs=repairs if found.exceptions else None,
     )
 
 
@@ -121,15 +145,18 @@ def _entries(comparison: Comparison) -> Iterator[Candidate]:
         text, is_shared = f'the missing {rule.noun} "{rule.row}"', comparison.is_shared(rule.delete[0])
         yield Candidate(rule.state_class, text, rule.row, [*rule.add], [*rule.delete], is_shared)
     # Deleting a root qdisc deletes its filters, so they come first, and its undo adds them again.
-    filters: dict[str, list[LinuxCommand]] = {}
+    filters: dict[str, list[Entry]] = {}
     for entry in reversed([*host.entries, *host.routing.rules]):
         argv = entry.add[0].argv
         found = Candidate(entry.state_class, f'the {entry.noun} "{entry.row}"', entry.row, [*entry.delete])
         found.undo, found.is_shared = [*entry.add], all(map(comparison.is_shared, entry.add))
         if argv[:2] == ("tc", "filter") and argv[5] == "parent":
-            filters.setdefault(argv[4], []).extend(entry.add)
-            found.is_shared = False
+            filters.setdefault(argv[4], []).append(entry)
         elif argv[:2] == ("tc", "qdisc"):
-            found.undo += filters.get(argv[4], ())
+            found.parts = [each.row for each in filters.get(argv[4], ())]
+            for each in filters.get(argv[4], ()):
+                found.undo += each.add
+        elif entry.state_class is StateClass.RULE:
+            narrow_rule(comparison, found)
         if entry.delete:
             yield found
