@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Hashable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TypeVar
 
 from multicast_harness._internal.ingest.bundles import Member
@@ -36,6 +36,8 @@ _PER_NODE = re.compile(
 """Matches the settings that differ between the nodes of a healthy cluster."""
 _IDENTITIES = {"node": ("name", "ring0_addr"), "interface": ("linknumber", "ringnumber")}
 """The keys that tell repeated sections of corosync.conf apart."""
+_VERSION = ("totem", "config_version")
+PROXMOX_COPY = "/etc/pve/corosync.conf"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -49,24 +51,30 @@ class _Setting:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class _Difference:
-    """A difference from a peer in one file. ``lines`` holds the replacements by line number."""
+    """A difference from a peer in one file. ``lines`` holds the replacements by line number.
+
+    ``peers`` names the hosts whose setting a corosync.conf or keepalived.conf adopts.
+    """
 
     text: str
     action: str
     lines: Mapping[int, str]
+    peers: Sequence[str] = ()
 
 
 def file_suspects(host: HostState, peers: Sequence[HostState], members: Sequence[Member]) -> list[Suspect]:
     """Return the differences in a host's files. If two nodes disagree, both have a suspect."""
     suspects = []
-    comparisons = {HOSTS: _compare_hosts, AUTHKEY: _compare_keys}
+    comparisons = {HOSTS: _compare_hosts, AUTHKEY: _compare_keys, COROSYNC: _compare_corosync}
     for path in (HOSTS, AUTHKEY, COROSYNC, KEEPALIVED):
         source = find_source(members, path)
         others = {peer.name: peer.documents[path] for peer in peers if path in peer.documents}
         if source is None or path not in host.documents or not others:
             continue
         lines = host.documents[path].split("\n")
-        daemon = "keepalived" if path == KEEPALIVED else "corosync"
+        ending = f", then restart {'keepalived' if path == KEEPALIVED else 'corosync'} on {host.name}"
+        if path == COROSYNC and any(member.path == PROXMOX_COPY for member in members):
+            ending = f" (also in {PROXMOX_COPY} if it differs, because Proxmox VE installs that copy){ending}"
         for difference in comparisons.get(path, _compare_settings)(host, path, others):
             edits = tuple(
                 Edit(document=path, line=line, text=text) for line, text in difference.lines.items()
@@ -83,7 +91,7 @@ def file_suspects(host: HostState, peers: Sequence[HostState], members: Sequence
                     quote=lines[line - 1].strip() if line else "",
                     file=source.name,
                     line=line,
-                    reset=Change(edits=edits, instruction=f"{difference.action}, then restart {daemon}"),
+                    reset=Change(edits=edits, instruction=difference.action + ending),
                 )
             )
     return suspects
@@ -141,9 +149,9 @@ def _without_name(entry: str, name: str) -> str:
     return " ".join(words) if words[1:] else ""
 
 
-def _parse_settings(text: str, separator: str) -> dict[_Key, _Setting]:
+def _parse_settings(text: str, file: str) -> dict[_Key, _Setting]:
     """Return the settings and sections of a corosync.conf or keepalived.conf by their paths."""
-    lines = text.split("\n")
+    lines, separator = text.split("\n"), " " if file == KEEPALIVED else r"\s*:\s*"
     settings = {}
     opened: list[tuple[_Key, range]] = []
     for index, line in enumerate(lines):
@@ -168,11 +176,39 @@ def _parse_settings(text: str, separator: str) -> dict[_Key, _Setting]:
     return {path: setting for path, setting in settings.items() if not _PER_NODE.search(" ".join(path))}
 
 
+def _compare_corosync(host: HostState, path: str, others: Mapping[str, str]) -> Iterator[_Difference]:
+    """Like ``_compare_settings``, but also adopt the config_version of the peers.
+
+    Corosync exits when it joins nodes that have a higher version.
+    """
+    document, own = host.documents[path].split("\n"), _parse_settings(host.documents[path], path)
+    current = own[_VERSION].value if _VERSION in own else ""
+    versions = {}
+    for peer, text in others.items():
+        version = _parse_settings(text, path).get(_VERSION)
+        versions[peer] = version.value if version else ""
+    for difference in _compare_settings(host, path, others):
+        counts = Counter(versions[peer] for peer in difference.peers)
+        wanted = max(counts, key=lambda value: (counts[value], value == current, len(value), value))
+        if wanted == current or ("totem",) not in own:
+            yield difference
+            continue
+        # A missing version replaces the closing brace, because other additions replace the opening line.
+        index = own[_VERSION].indexes[0] if current else own["totem",].indexes[-1]
+        if index + 1 in difference.lines or "config_version" in difference.action:
+            yield difference
+            continue
+        text = document[index].replace(current, wanted) if wanted else ""
+        text = text if current else f"config_version: {wanted}\n{document[index]}"
+        action = f"set config_version to {wanted}" if wanted else "remove config_version"
+        lines = {**difference.lines, index + 1: text}
+        yield replace(difference, action=f"{difference.action}, and {action}", lines=lines)
+
+
 def _compare_settings(host: HostState, path: str, others: Mapping[str, str]) -> Iterator[_Difference]:
-    separator = " " if path == KEEPALIVED else r"\s*:\s*"
-    own = _parse_settings(host.documents[path], separator)
-    parsed = {peer: _parse_settings(text, separator) for peer, text in others.items()}
-    missing: dict[_Key, dict[str, str]] = {}
+    own = _parse_settings(host.documents[path], path)
+    parsed = {peer: _parse_settings(text, path) for peer, text in others.items()}
+    missing: dict[_Key, dict[str, list[str]]] = {}
     for key in dict.fromkeys(key for settings in (own, *parsed.values()) for key in settings):
         parent, setting = key[:-1], own.get(key)
         # A missing section is a single difference. A VRRP instance need not be on all nodes.
@@ -186,8 +222,9 @@ def _compare_settings(host: HostState, path: str, others: Mapping[str, str]) -> 
         if not (peer := _outvoting_peer(setting.value if setting else None, values)):
             continue
         usual = parsed[peer].get(key)
+        followed = [other for other, value in values.items() if value == values[peer]]
         if setting is None:
-            missing.setdefault(parent, {})[parsed[peer][key].text] = peer
+            missing.setdefault(parent, {})[parsed[peer][key].text] = followed
             continue
         old, new = _condense(setting.text), _condense(usual.text) if usual else ""
         lines = {index + 1: usual.text if usual else "" for index in setting.indexes}
@@ -195,16 +232,18 @@ def _compare_settings(host: HostState, path: str, others: Mapping[str, str]) -> 
             text=f"`{old}` in {_place(parent, path)} ({peer} has {f'`{new}`' if new else 'no such setting'})",
             action=f"replace `{old}` with `{new}` in {path}" if new else f"remove `{old}` from {path}",
             lines=lines,
+            peers=followed,
         )
     # An edit replaces a line, so the settings that one section lacks are added together.
     document = host.documents[path].split("\n")
     for parent, added in missing.items():
         index = own[parent].indexes[0] if parent else len(document) - 1
-        listed, peer = "; ".join(map(_condense, added)), next(iter(added.values()))
+        listed, followed = "; ".join(map(_condense, added)), next(iter(added.values()))
         yield _Difference(
-            text=f"the absence of `{listed}` from {_place(parent, path)} (set on {peer})",
+            text=f"the absence of `{listed}` from {_place(parent, path)} (set on {followed[0]})",
             action=f"add `{listed}` to {_place(parent, path)}",
             lines={index + 1: "\n".join((document[index], *added))},
+            peers=followed,
         )
 
 
