@@ -192,12 +192,12 @@ def test_jump_that_no_peer_has_is_suspect_if_peers_have_the_chain():
     assert [suspect.quote for suspect in found] == ["-A INPUT -p udp -j OTHER"]
 
 
-def test_table_with_owner_flag_is_repaired_through_its_manager():
+def test_table_with_owner_flag_is_repaired_without_commands():
     listing = nft("drop", table="inet firewalld").replace("{\n", "{ # progname firewalld\n\tflags owner\n", 1)
     (suspect,) = suspects({NFT: listing})
     (repair,) = suspect.repairs([])
     assert not repair.commands
-    assert "firewall-cmd" in repair.instruction
+    assert repair.edits
 
 
 @pytest.mark.parametrize(

@@ -2,29 +2,110 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from dataclasses import replace
+
 from multicast_harness._internal.reporting.case import FixStep
 from multicast_harness._internal.terminal import replace_unprintable
-from multicast_harness._internal.workflows.replica.kernel_state.model import Change, Suspect
+from multicast_harness._internal.workflows.replica.kernel_state.model import (
+    Change,
+    LastingChange,
+    Owner,
+    StateClass,
+    Suspect,
+)
+
+_UNTESTED = "the replica tested the equivalent change to the running host, and not this tool or file"
 
 
-def remedy(suspect: Suspect) -> str:
-    """Return the phrase that tells the user how to correct a setting."""
-    if suspect.reset.instruction and not suspect.reset.commands:
-        return replace_unprintable(suspect.reset.instruction)
-    if suspect.repairs is not None:
-        return f"exempt the traffic from the responsible firewall rule on {suspect.host}"
-    return f"correct {replace_unprintable(suspect.text)} on {suspect.host}"
+def remedy(suspect: Suspect, change: Change | None = None) -> str:
+    """Return the phrase that tells the user how to correct a setting. ``change`` is the chosen repair."""
+    change = change or suspect.reset
+    lasting = change.lasting
+    if lasting is not None and lasting.is_shared:
+        text = lasting.text
+    elif change.summary and change.edits:
+        text = change.summary
+    elif lasting is not None and lasting.is_needed and lasting.owner is not Owner.UNKNOWN:
+        text = f"on {suspect.host}, {lasting.text}"
+    elif suspect.state_class is StateClass.FIREWALL:
+        text = f"exempt the traffic from the responsible firewall rule on {suspect.host}"
+    elif change.instruction and not change.commands:
+        text = change.instruction
+    else:
+        text = f"{change.summary or f'correct {suspect.text}'} on {suspect.host}"
+    return replace_unprintable(text)
+
+
+def fix_text(corrections: Sequence[tuple[Suspect, Change]]) -> str:
+    """Return the phrase that summarises a whole fix."""
+    shared = _shared_changes(corrections)
+    own = (remedy(suspect, change) for suspect, change in corrections if not _is_shared(change))
+    return "; also ".join(dict.fromkeys((*(replace_unprintable(each.text) for each in shared), *own)))
+
+
+def fix_steps(corrections: Sequence[tuple[Suspect, Change]]) -> list[FixStep]:
+    """Return a step for each correction, and then one step for each change to a shared file."""
+    steps: list[FixStep] = []
+    for suspect, change in corrections:
+        step = fix_step(suspect, change)
+        is_repeated = any((each.device, each.persist) == (step.device, step.persist) for each in steps)
+        if change.lasting is not None and (change.lasting.is_shared or (is_repeated and step.persist)):
+            step = replace(step, persist=(), notes=_notes(change, ()))
+        steps.append(step)
+    for lasting in _shared_changes(corrections):
+        text, *notes = _printable(lasting.text, lasting.note, _UNTESTED)
+        steps.append(FixStep(device="", text=text, persist=_printable(*lasting.lines), notes=tuple(notes)))
+    return steps
 
 
 def fix_step(suspect: Suspect, change: Change) -> FixStep:
     """Return the step of the report that applies a change."""
-    text = replace_unprintable(suspect.text)
-    instruction = replace_unprintable(change.instruction)
-    action = remedy(suspect) if suspect.repairs is None else f"exempt the traffic from {text}"
+    lasting = change.lasting
+    if change.summary:
+        text = change.summary
+    elif not change.commands:
+        text = change.instruction or (lasting.text if lasting else f"remove {suspect.text}")
+    elif suspect.state_class is StateClass.FIREWALL:
+        text = f"exempt the traffic from {suspect.text}"
+    else:
+        text = f"correct {suspect.text}"
     return FixStep(
         device=suspect.host,
-        text=action if change.commands else instruction or f"remove {text}",
+        text=replace_unprintable(text),
         commands=tuple(map(str, change.commands)),
         undo=tuple(map(str, change.undo)),
-        notes=(instruction,) if instruction and change.commands else (),
+        persist=_printable(*lasting.lines) if lasting else (),
+        notes=_notes(change, _describe(lasting) if lasting else ()),
     )
+
+
+def _describe(lasting: LastingChange) -> tuple[str, ...]:
+    if not lasting.is_needed:
+        return (f"only the running state differs, and no lasting change is needed: {lasting.text}",)
+    return f"lasting change: {lasting.text}", lasting.note, _UNTESTED if lasting.lines else ""
+
+
+def _notes(change: Change, lasting_notes: Sequence[str]) -> tuple[str, ...]:
+    notes = [change.instruction] if change.commands else []
+    if change.commands and change.lasting is not None and change.lasting.is_needed:
+        notes.append(f"these commands are temporary, and are undone by {change.lasting.undone_by}")
+    return _printable(*notes, *lasting_notes)
+
+
+def _is_shared(change: Change) -> bool:
+    return change.lasting is not None and change.lasting.is_shared
+
+
+def _shared_changes(corrections: Sequence[tuple[Suspect, Change]]) -> list[LastingChange]:
+    """Return one change for the lines of a shared file that several nodes cite."""
+    merged: dict[object, LastingChange] = {}
+    for _, change in corrections:
+        if (lasting := change.lasting) is not None and lasting.is_shared:
+            first = merged.setdefault(key := (lasting.path, lasting.text), lasting)
+            merged[key] = replace(first, lines=tuple(dict.fromkeys((*first.lines, *lasting.lines))))
+    return list(merged.values())
+
+
+def _printable(*texts: str) -> tuple[str, ...]:
+    return tuple(replace_unprintable(text) for text in texts if text)

@@ -35,6 +35,7 @@ from multicast_harness._internal.workflows.replica.kernel_state.sysctls import (
     read_sysctls,
     sysctl_steps,
 )
+from multicast_harness._internal.workflows.replica.lasting.completion import with_lasting_changes
 
 _Addresses = Mapping[str, Sequence[IPv4Address | IPv6Address]]
 _ESSENTIAL = frozenset({"routes", "bridge VLANs"})
@@ -90,6 +91,9 @@ class Snapshots:
         for host, state, files in zip(hosts, self.states, self._files, strict=True):
             suspects = find_suspects(Comparison(host, [other for other in peers if other is not host]))
             suspects += document_suspects(state, [each for each in self.states if each is not state], files)
+            suspects = with_lasting_changes(
+                host.name, suspects, zip(hosts, self.states, self._files, strict=True)
+            )
             allowed = (each for each in suspects if not _rejection(each.reset.commands + each.reset.undo))
             recorded.append(RecordedHost(_without_dad(state, host), tuple(allowed)))
         for name, host in zip(absent, stand_ins, strict=True):

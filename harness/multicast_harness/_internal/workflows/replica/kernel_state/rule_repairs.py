@@ -18,10 +18,9 @@ from multicast_harness._internal.site.openings import (
     MEMBERSHIP,
     PATH_MTU_DISCOVERY,
     ChainAddress,
-    Manager,
     Opening,
 )
-from multicast_harness._internal.workflows.replica.kernel_state.model import Change, Edit
+from multicast_harness._internal.workflows.replica.kernel_state.model import Change, Edit, Exemption
 
 _INBOUND_HOOKS = frozenset({"ingress", "brouting", "prerouting", "input"})
 _OUTBOUND_HOOKS = frozenset({"output", "postrouting", "egress"})
@@ -78,15 +77,15 @@ def repair_rule(culprit: Culprit, paths: Sequence[Path]) -> list[Change]:
     target = ChainAddress(_owning_tool(rule, table), *rule.place)
     changes: dict[tuple[str, ...], Change] = {}
     for kinds in _widening_traffic(rule, own) if target.has_safe_names else ():
-        if matches := tuple(match for kind in kinds for match in _matches(kind, target, hooks, host, own)):
+        exemption = _exemption(kinds, target, hooks, host, own)
+        if matches := exemption.matches:
             is_owned = culprit.is_owned
-            changes[matches] = (
-                _describe_insertion(culprit, matches, chain) if is_owned else _insert(target, matches)
-            )
+            change = _describe_insertion(culprit, matches, chain) if is_owned else _insert(target, matches)
+            changes[matches] = replace(change, exemption=exemption)
     repairs = [*changes.values(), _remove(culprit, chain)]
     if _translates(rule):
         repairs = [*_bypass_tracking(culprit, own), *(_with_note(change, _STALE_NAT) for change in repairs)]
-    return [_with_note(change, _manager_note(rule, chain)) for change in repairs]
+    return repairs
 
 
 def _translates(rule: RuleLine) -> bool:
@@ -115,7 +114,7 @@ def _bypass_tracking(culprit: Culprit, paths: Sequence[Path]) -> Iterator[Change
     undo: list[LinuxCommand] = []
     for hook in ("prerouting", "output"):
         raw = ChainAddress(rule.tool, rule.family, "raw", hook.upper())
-        matches = _matches(_Traffic.FLOW, raw, {hook}, culprit.host, paths)
+        matches = _exemption([_Traffic.FLOW], raw, {hook}, culprit.host, paths).matches
         if rule.tool == "nft":
             chain = ("inet", _NOTRACK_TABLE, hook)
             commands.append(
@@ -130,7 +129,8 @@ def _bypass_tracking(culprit: Culprit, paths: Sequence[Path]) -> Iterator[Change
         commands.insert(0, command("nft", "add", "table", "inet", _NOTRACK_TABLE))
         undo.append(command("nft", "delete", "table", "inet", _NOTRACK_TABLE))
     if paths:
-        yield Change(commands=tuple(commands), undo=tuple(undo))
+        summary = "exempt the traffic from connection tracking, and thereby from address translation"
+        yield Change(commands=tuple(commands), undo=tuple(undo), summary=summary)
 
 
 def _widening_traffic(rule: RuleLine, paths: Sequence[Path]) -> list[tuple[_Traffic, ...]]:
@@ -150,11 +150,13 @@ def _widening_traffic(rule: RuleLine, paths: Sequence[Path]) -> list[tuple[_Traf
     return [*narrow, (_Traffic.FLOW, *control), *wide]
 
 
-def _matches(
-    kind: _Traffic, chain: ChainAddress, hooks: set[str], host: str, paths: Sequence[Path]
-) -> list[str]:
-    openings = _openings(kind, hooks, host, paths)
-    return list(dict.fromkeys(match for opening in openings for match in chain.matches(opening)))
+def _exemption(
+    kinds: Iterable[_Traffic], chain: ChainAddress, hooks: set[str], host: str, paths: Sequence[Path]
+) -> Exemption:
+    openings: list[Opening] = []
+    for kind in kinds:
+        openings += filter(chain.matches, _openings(kind, hooks, host, paths))
+    return Exemption(chain=chain, openings=tuple(dict.fromkeys(openings)))
 
 
 def _openings(kind: _Traffic, hooks: set[str], host: str, paths: Sequence[Path]) -> Iterator[Opening]:
@@ -224,11 +226,3 @@ def _remove(culprit: Culprit, chain: Sequence[RuleLine]) -> Change:
 def _arguments(rule: RuleLine) -> list[str]:
     """Return the matches and the target of an iptables rule as command-line arguments."""
     return [word.strip('"') for word in re.findall(r'"[^"]*"|\S+', rule.bare)[2:]]
-
-
-def _manager_note(rule: RuleLine, chain: Sequence[RuleLine]) -> str:
-    """Name the program that would overwrite a change to the rule's chain, or return an empty string."""
-    # A policy belongs to the program whose chains the base chain calls.
-    callers = [rule] if rule.is_rule else chain
-    names = [rule.table, rule.chain, *(name for caller in callers for _, _, name in caller.targets)]
-    return next((manager.note for manager in Manager if manager.owns_any(names)), "")

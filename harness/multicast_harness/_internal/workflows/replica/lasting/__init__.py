@@ -1,0 +1,1 @@
+"""Translates the changes to a running host for the tool or the file that owns each setting."""

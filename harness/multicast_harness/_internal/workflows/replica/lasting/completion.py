@@ -1,0 +1,46 @@
+"""Adds a lasting change to each reset and repair that affects only the running host."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import replace
+from functools import partial
+
+from multicast_harness._internal.engine.netns.replica.paths import Path
+from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.workflows.replica.kernel_state.comparison import Host
+from multicast_harness._internal.workflows.replica.kernel_state.model import (
+    Change,
+    HostState,
+    StateClass,
+    Suspect,
+)
+from multicast_harness._internal.workflows.replica.lasting.firewalls import lasting_repairs
+from multicast_harness._internal.workflows.replica.lasting.moved_nodes import join_moved_addresses
+from multicast_harness._internal.workflows.replica.lasting.network import lasting_setting
+from multicast_harness._internal.workflows.replica.lasting.nodes import Node
+
+
+def with_lasting_changes(
+    name: str, suspects: Sequence[Suspect], recorded: Iterable[tuple[Host, HostState, Sequence[Member]]]
+) -> list[Suspect]:
+    """Return the suspects of a host with their lasting changes. ``recorded`` describes all hosts."""
+    nodes = [Node(*each) for each in recorded]
+    node = next(each for each in nodes if each.host.name == name)
+    peers = [each for each in nodes if each is not node]
+    completed = []
+    for suspect in join_moved_addresses(node, peers, suspects):
+        reset, repairs = suspect.reset, suspect.repairs
+        if suspect.state_class is StateClass.FIREWALL:
+            repairs = partial(lasting_repairs, node, peers, suspect)
+        elif reset.commands and reset.lasting is None:
+            reset = replace(reset, lasting=lasting_setting(node, suspect, reset))
+            repairs = repairs and partial(_setting_repairs, node, suspect, repairs)
+        completed.append(replace(suspect, reset=reset, repairs=repairs))
+    return completed
+
+
+def _setting_repairs(
+    node: Node, suspect: Suspect, repairs: Callable[[Sequence[Path]], Sequence[Change]], paths: Sequence[Path]
+) -> list[Change]:
+    return [replace(change, lasting=lasting_setting(node, suspect, change)) for change in repairs(paths)]

@@ -1,0 +1,163 @@
+"""Writes the repairs for firewalld, which move an interface to the zone of the peers, or open its zone."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.engine.netns.replica.paths import Path
+from multicast_harness._internal.net.protocols.firewall.conditions import Field, simple_conditions
+from multicast_harness._internal.net.protocols.firewall.rules import Action
+from multicast_harness._internal.site.firewall import RuleLine
+from multicast_harness._internal.site.linux_commands import HANDLE, command
+from multicast_harness._internal.site.openings import SAFE_NAME, firewalld_commands
+from multicast_harness._internal.workflows.replica.kernel_state.model import (
+    Change,
+    Edit,
+    Exemption,
+    LastingChange,
+    Owner,
+    Suspect,
+)
+from multicast_harness._internal.workflows.replica.kernel_state.rule_sets import OWNER_MARK
+from multicast_harness._internal.workflows.replica.lasting.nodes import Node
+
+_TABLE = ("inet", "firewalld")
+_DISPATCH = frozenset({"INPUT_ZONES", "INPUT_ZONES_SOURCE", "INPUT_POLICIES"})
+"""The chains that select the zone of a packet, in different versions and back ends."""
+_RELOAD = "firewall-cmd --reload"
+_UNDONE_BY = "a reboot or a reload of firewalld"
+
+
+def open_zone(
+    node: Node, rule: RuleLine, exemption: Exemption, paths: Sequence[Path]
+) -> LastingChange | None:
+    """Add the ports or protocols to the zones of the paths. Return None if a zone cannot express them."""
+    zones = {_zone(node, path) for path in paths if path.receiver == node.host.name}
+    is_expressible = all(each.protocol and not each.message_types for each in exemption.openings)
+    if not zones or "" in zones or not is_expressible or "_policy_" in rule.chain or "_direct" in rule.chain:
+        return None
+    commands = []
+    for zone in sorted(zones):
+        for opening in exemption.openings:
+            added, _ = firewalld_commands(
+                opening, zone, precedes_denials=rule.chain.endswith(("_deny", "_pre"))
+            )
+            commands.append(added if "--permanent" in added else added.replace(" ", " --permanent ", 1))
+    return LastingChange(
+        text=f"allow the traffic in the firewalld zone {join_names(sorted(zones))}",
+        lines=(*dict.fromkeys(commands), _RELOAD),
+        owner=Owner.FIREWALLD,
+        undone_by=_UNDONE_BY,
+        note="the zone then accepts this traffic from all of its sources",
+    )
+
+
+def move_interface(
+    node: Node, peers: Sequence[Node], rule: RuleLine, suspect: Suspect, paths: Sequence[Path]
+) -> list[Change]:
+    """Return the change that gives an interface the rules of its zone on the peers, if that zone differs."""
+    interfaces = node.interfaces(paths)
+    zones = {_zone(node, path) for path in paths if path.receiver == node.host.name}
+    usual: dict[str, Node] = {}
+    for peer in peers:
+        usual |= {_zone(peer, path): peer for path in paths if path.receiver == peer.host.name}
+    if rule.place[:2] != _TABLE or len(interfaces) != 1 or len(zones) != 1 or len(usual) != 1:
+        return []
+    (interface,), (current,), ((zone, model),) = interfaces, zones, usual.items()
+    dispatch = _dispatch_rules(node)
+    if not current or zone in {"", current} or not SAFE_NAME.fullmatch(interface) or _binds_sources(dispatch):
+        return []
+    # firewalld creates the chains of a zone only while the zone is in use.
+    rules = _zone_rules(node, node, zone)
+    if not rules and _definition(node, zone) and _definition(node, zone) == _definition(model, zone):
+        rules = _zone_rules(node, model, zone)
+    if not rules:
+        return []
+    # With FlushAllOnReload=no, a reload keeps the running zone of an interface.
+    move = f"--zone={zone} --change-interface={interface}"
+    lasting = LastingChange(
+        text=f"move {interface} from the firewalld zone {current} to {zone}, as on the other nodes",
+        lines=(f"firewall-cmd --permanent {move}", f"firewall-cmd {move}", _RELOAD),
+        owner=Owner.FIREWALLD,
+        undone_by=_UNDONE_BY,
+    )
+    first, document = dispatch[0], suspect.reset.edits[0].document
+    jump = f'iifname "{interface}" goto'
+    if OWNER_MARK in node.state.documents[document]:
+        text = "\n".join((f"{jump} {{", *rules, "}", first.text))
+        return [Change(edits=(Edit(document=document, line=first.line, text=text),), lasting=lasting)]
+    chain = f"temporary_zone_{zone}"
+    commands = (
+        command("nft", "add", "chain", *_TABLE, chain, f"{{ {'; '.join(rules)}; }}"),
+        command("nft", "--echo", "--handle", "insert", "rule", *first.place, f"{jump} {chain}"),
+    )
+    undo = (
+        command("nft", "delete", "rule", *first.place, "handle", HANDLE),
+        command("nft", "flush", "chain", *_TABLE, chain),
+        command("nft", "delete", "chain", *_TABLE, chain),
+    )
+    summary = f"apply the rules of the firewalld zone {zone} to {interface}, which is in the zone {current}"
+    return [Change(commands=commands, undo=undo, summary=summary, lasting=lasting)]
+
+
+def _rules(node: Node) -> list[RuleLine]:
+    rules: list[RuleLine] = []
+    for listing in node.state.listings.values():
+        rules += (rule for rule in listing if rule.is_rule)
+    return rules
+
+
+def _dispatch_rules(node: Node) -> list[RuleLine]:
+    return [rule for rule in _rules(node) if rule.chain.removeprefix("filter_") in _DISPATCH]
+
+
+def _binds_sources(dispatch: Sequence[RuleLine]) -> bool:
+    """Return whether a zone is selected by anything but an interface, which would take precedence."""
+    for rule in dispatch:
+        fields = {condition.field for condition in simple_conditions(rule.parsed[0].conditions)}
+        if rule.parsed[0].unknown_matches or Field.SOURCE in fields:
+            return True
+    return False
+
+
+def _zone(node: Node, path: Path) -> str:
+    """Return the zone in which a host receives a path, or "" if the zone is unknown."""
+    interfaces = node.interfaces([path])
+    for rule in _dispatch_rules(node):
+        part = rule.parsed[0]
+        zone = part.target.removeprefix("filter_").removeprefix("IN_")
+        if not zone or zone.startswith("policy_") or not part.can_match(Field.IN_INTERFACE, interfaces):
+            continue
+        if part.can_match(Field.SOURCE, [int(path.source)]):
+            return zone if SAFE_NAME.fullmatch(zone) and not part.unknown_matches else ""
+    return ""
+
+
+def _definition(node: Node, zone: str) -> list[str]:
+    """Return the lines that firewall-cmd lists for a zone, without its name and its interfaces."""
+    for member in node.members:
+        if member.command == "firewall-cmd --list-all-zones":
+            for block in member.text().split("\n\n"):
+                if block.split()[:1] == [zone]:
+                    return [line for line in block.strip().split("\n")[1:] if "interfaces:" not in line]
+    return []
+
+
+def _zone_rules(node: Node, model: Node, zone: str) -> list[str]:
+    """Return the input rules of a zone on ``model`` as one chain, or nothing if they cannot be copied."""
+    chains: dict[str, list[RuleLine]] = {}
+    for rule in _rules(model):
+        chains.setdefault(rule.chain, []).append(rule)
+    present, name = {rule.chain for rule in _rules(node)}, f"filter_IN_{zone}"
+    copied: list[RuleLine] = []
+    for rule in chains.get(name, ()):
+        target = rule.parsed[0].target
+        if rule.bare == f"jump {target}" and (target.startswith(f"{name}_") or target not in present):
+            copied += chains.get(target, ())
+        else:
+            copied.append(rule)
+    # The text comes from an archive, and must not add further commands.
+    if any(rule.actions & {Action.UNKNOWN, Action.RETURN} or {";", "#"} & set(rule.text) for rule in copied):
+        return []
+    return [rule.bare for rule in copied]
