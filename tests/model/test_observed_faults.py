@@ -15,7 +15,7 @@ from multicast_harness._internal.cli import execute
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.reporting.case import Reproduction
 from multicast_harness._internal.workflows.case.simulation import Simulation, Status, _demote_transient_match
-from multicast_harness._internal.workflows.case.symptom import Symptom, View
+from multicast_harness._internal.workflows.health.symptom import Symptom, View
 
 NODES = (1, 2, 3)
 QUORUM, LINKS = "corosync-quorumtool -s", "corosync-cfgtool -s"

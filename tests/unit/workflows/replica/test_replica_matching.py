@@ -11,7 +11,7 @@ from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
 from multicast_harness._internal.engine.netns.replica.daemon_logs import CorosyncCheck, DaemonState
 from multicast_harness._internal.engine.netns.replica.trial import Observation
 from multicast_harness._internal.workflows.case.replica.symptom import matches_cluster
-from multicast_harness._internal.workflows.case.symptom import Symptom, View
+from multicast_harness._internal.workflows.health.symptom import Symptom, View
 from multicast_harness._internal.workflows.replica.experiments import Findings
 from multicast_harness._internal.workflows.replica.investigation import Investigation
 

@@ -151,13 +151,34 @@ def _redundancy(
     elif has_link_records(history, cluster):
         for text in describe_down_links(down_links(history, cluster, at_s)):
             yield Check(status=Status.PASSED, note=f"kronosnet {text}")
+    yield from _device_vote(history, cluster, at_s, is_expected=expectation.device_votes)
+
+
+def _device_vote(
+    history: History, cluster: PlanCorosync, at_s: float, *, is_expected: bool | None
+) -> Iterator[Check]:
+    """Check the vote of the quorum device. If nothing is expected, only note a missing vote."""
+    wanted = (
+        "the quorum device votes for all nodes" if is_expected else "a node lacks the quorum device's vote"
+    )
+    check = Check(status=Status.PASSED, expected="" if is_expected is None else wanted)
+    running = (node for node in cluster.hosts if history.clusters.is_running(node, at_s))
     if nodes := without_device_vote(history, cluster, at_s):
         from multicast_harness._internal.analysis.explanation.quorum import explain_device_vote  # noqa: PLC0415  most devices vote
 
-        why = explain_device_vote(history, cluster, nodes[0], at_s)
-        yield Check(
-            status=Status.PASSED, note=f"the quorum device gives no vote to {phrases.listed(nodes)}. {why}"
-        )
+        got = f"the quorum device gives no vote to {phrases.listed(nodes)}"
+        check = replace(check, note=f"{got}. {explain_device_vote(history, cluster, nodes[0], at_s)}")
+        problem = f"lacks the vote of its quorum device at {phrases.format_time(at_s)}"
+        yield replace(check, status=Status.FAILED, got=got, problem=problem) if is_expected else check
+    elif is_expected is None:
+        return
+    elif any(history.clusters.quorum(cluster.number, node, at_s) is None for node in running):
+        yield replace(check, status=Status.INCONCLUSIVE, got="not every running node has reported its votes")
+    elif is_expected:
+        yield check
+    else:
+        problem = f"has the vote of its quorum device at {phrases.format_time(at_s)}"
+        yield replace(check, status=Status.FAILED, got="all nodes have the vote", problem=problem)
 
 
 def _link_down(history: History, cluster: PlanCorosync, at_s: float) -> Check:

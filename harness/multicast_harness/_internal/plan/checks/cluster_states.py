@@ -55,6 +55,8 @@ class ClusterReader(Reader):
             self.mistakes.add((*loc, "at"), f"{tool.name} does not run in this time window; move the window")
         if written.links is not None:
             self._check_links(tool, (*loc, "links"), at_s)
+        if written.device_vote is not None and not tool.qnetd_host:
+            self.mistakes.add((*loc, "device_vote"), f'{tool.name} has no "quorum_device"', key=True)
         if len(self.mistakes) > before:
             return None
         return ExpectCluster(
@@ -70,6 +72,7 @@ class ClusterReader(Reader):
             fenced=fenced,
             links_up=written.links == "up",
             link_down=written.links == "down",
+            device_votes=None if written.device_vote is None else written.device_vote == "all",
         )
 
     def _check_links(self, tool: PlanCorosync, loc: Loc, at_s: float) -> None:

@@ -208,6 +208,7 @@ class ExpectCluster:
     on all nodes since ``since_s``. ``longest_pause_s`` bounds the longest delivery pause since then, and
     ``fenced`` lists the nodes that are fenced. Fields that are None are not checked. ``links_up`` requires
     every kronosnet link to be up between the running nodes, and ``link_down`` requires the opposite.
+    ``device_votes`` specifies whether every running node has the vote of the quorum device.
     """
 
     where: Origin
@@ -222,6 +223,7 @@ class ExpectCluster:
     fenced: tuple[str, ...] | None = optional(None)
     links_up: bool = optional(False)
     link_down: bool = optional(False)
+    device_votes: bool | None = optional(None)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

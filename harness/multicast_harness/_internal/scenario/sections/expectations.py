@@ -445,6 +445,9 @@ class ClusterState(Strict):
             "down (at least one link is down)."
         ),
     )
+    device_vote: Literal["all", "missing"] | None = Field(
+        None, description="Whether all running nodes have the vote of the quorum device, or one lacks it."
+    )
     since: TimeExpression | None = Field(
         None, description="The time from which new_rings, longest_pause and fenced apply."
     )
@@ -463,10 +466,11 @@ class ClusterState(Strict):
     @model_validator(mode="after")
     def _require_a_check(self) -> Self:
         has_window = any(value is not None for value in (self.new_rings, self.longest_pause, self.fenced))
-        if self.ring is None and self.quorate is None and self.links is None and not has_window:
+        states = self.ring, self.quorate, self.links, self.device_vote
+        if all(value is None for value in states) and not has_window:
             raise ValueError(
-                "this expectation checks nothing; add ring, quorate, links, new_rings, longest_pause "
-                "or fenced"
+                "this expectation checks nothing; add ring, quorate, links, device_vote, new_rings, "
+                "longest_pause or fenced"
             )
         if self.since is None and self.new_rings is not None:
             raise ValueError('"new_rings" requires "since", the time from which rings are counted')

@@ -11,7 +11,6 @@ from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.verdicts.availability import Availability, clipped
 from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
 from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.analysis.verdicts.redundancy import DownLink, down_links, has_link_records
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.diagnostics.diagnosis.traffic import Traffic
 from multicast_harness._internal.ingest.draft.model import DraftNode
@@ -22,7 +21,8 @@ from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.scenario.loader import BASE, LoadedVariant, load
 from multicast_harness._internal.scenario.source import Data
 from multicast_harness._internal.site.cluster import Transport
-from multicast_harness._internal.workflows.case.symptom import Symptom, View
+from multicast_harness._internal.workflows.health.measurement import links_by_node, ring_views
+from multicast_harness._internal.workflows.health.symptom import Symptom, View
 from multicast_harness._internal.workflows.trial import Edit, TimedBatch, duration, edited
 from multicast_harness._internal.workflows.valid_draft import ValidDraft
 
@@ -147,9 +147,15 @@ def forecast(variant: LoadedVariant, batch: TimedBatch, traffic: Traffic) -> For
     symptom, seen = Symptom(), {}
     if (cluster := cluster_of(plan)) is not None:
         history = History(prediction.records, plan)
-        seen = {names[node]: frozenset(_views(history, cluster, node, names)) for node in cluster.hosts}
+        availability, period_s = Availability(history, cluster), (SETTLED_S, plan.duration_s)
+        seen = {
+            names[node]: frozenset(ring_views(availability, node, period_s, names)) for node in cluster.hosts
+        }
         worst = {node: min(views, key=_health) for node, views in seen.items() if views}
-        links, is_stalled = _links(history, cluster, names), _has_stalled(Availability(history, cluster))
+        links, is_stalled = (
+            links_by_node(history, cluster, plan.duration_s - 1, names),
+            _has_stalled(availability),
+        )
         symptom = Symptom(size=len(seen), views=worst, links=links, is_stalled=is_stalled)
     return Forecast(
         variant=variant,
@@ -169,18 +175,6 @@ def _health(view: View) -> tuple[int, bool, list[str]]:
     return view.count or 0, bool(view.is_quorate), sorted(view.members or ())
 
 
-def _views(history: History, cluster: PlanCorosync, node: str, names: Mapping[str, str]) -> Iterator[View]:
-    """Yield a node's membership and quorum at the end of each ring that lasted beyond ``SETTLED_S``."""
-    log = history.clusters
-    rings = Availability(history, cluster).rings(node) or [((0.0, history.plan.duration_s), (node,))]
-    for (from_s, until_s), members in rings:
-        if until_s > SETTLED_S:
-            is_quorate = log.is_quorate(cluster, node, max(from_s, until_s - 0.001))
-            yield View(
-                members=frozenset(map(names.__getitem__, members)), count=len(members), is_quorate=is_quorate
-            )
-
-
 def _has_stalled(availability: Availability) -> bool:
     """Return whether a ring with all nodes stopped delivering messages or re-formed after ``SETTLED_S``."""
     size = len(availability.cluster.hosts)
@@ -194,20 +188,6 @@ def _has_stalled(availability: Availability) -> bool:
                 return True
             was_whole = is_whole
     return False
-
-
-def _links(
-    history: History, cluster: PlanCorosync, names: Mapping[str, str]
-) -> dict[str, frozenset[DownLink]]:
-    if not has_link_records(history, cluster):
-        return {}
-    down = down_links(history, cluster, history.plan.duration_s - 1)
-    return {
-        names[node]: frozenset(
-            replace(link, node=names[node], peer=names[link.peer]) for link in down if link.node == node
-        )
-        for node in cluster.hosts
-    }
 
 
 def _probes(verdict: Verdict, names: Mapping[str, str]) -> dict[tuple[str, str], bool]:

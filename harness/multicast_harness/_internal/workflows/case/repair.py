@@ -124,9 +124,14 @@ def _instructions(failing: Forecast, fixed: LoadedVariant, fix: Fix) -> CaseFix:
     return CaseFix(
         text=", and ".join(move.text for move in fix.moves),
         is_verified=verify(_status(failing), Status.PASSED) is Verification.VERIFIED,
-        steps=tuple(_merged(_step(part, step) for part in parts for step in part.steps.steps)),
+        steps=command_steps(parts),
         notes=tuple(notes),
     )
+
+
+def command_steps(parts: Sequence[DeviceCommands]) -> tuple[FixStep, ...]:
+    """Return the configuration commands of some devices as the steps of a fix."""
+    return tuple(_merged(_step(part, step) for part in parts for step in part.steps.steps))
 
 
 def _merged(steps: Iterable[FixStep]) -> Iterator[FixStep]:

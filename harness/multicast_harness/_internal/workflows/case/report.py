@@ -30,7 +30,7 @@ from multicast_harness._internal.reporting.timeline.spans import MembershipSpan
 from multicast_harness._internal.secrets import HIDDEN
 from multicast_harness._internal.workflows.case.reading import Reading
 from multicast_harness._internal.workflows.case.summary import summarize
-from multicast_harness._internal.workflows.case.symptom import Symptom
+from multicast_harness._internal.workflows.health.symptom import Symptom
 
 _MAX_EVENTS = 3000
 _SAME_TIME_S = 5.0

@@ -19,7 +19,8 @@ from multicast_harness._internal.workflows.case.recommendation import recommend_
 from multicast_harness._internal.workflows.case.regression import regression_text
 from multicast_harness._internal.workflows.case.report import build_report
 from multicast_harness._internal.workflows.case.simulation import MODEL, Simulation, not_attempted, simulate
-from multicast_harness._internal.workflows.case.symptom import Symptom, observe
+from multicast_harness._internal.workflows.case.symptom import observe
+from multicast_harness._internal.workflows.health.symptom import Symptom
 from multicast_harness._internal.workflows.trial import OnProgress, TimedBatch
 from multicast_harness._internal.workflows.valid_draft import (
     ValidDraft,

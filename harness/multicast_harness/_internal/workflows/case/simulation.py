@@ -39,7 +39,7 @@ from multicast_harness._internal.workflows.case.forecast import (
 )
 from multicast_harness._internal.workflows.case.reading import Reading
 from multicast_harness._internal.workflows.case.repair import Repair, find_repair
-from multicast_harness._internal.workflows.case.symptom import Symptom
+from multicast_harness._internal.workflows.health.symptom import Symptom
 from multicast_harness._internal.workflows.trial import TimedBatch, TimeLimitError
 from multicast_harness._internal.workflows.valid_draft import ValidDraft
 

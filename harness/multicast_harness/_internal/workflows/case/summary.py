@@ -17,7 +17,7 @@ from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.reporting.case import CaseFix
 from multicast_harness._internal.reporting.summary import Summary
 from multicast_harness._internal.workflows.case.reading import Reading
-from multicast_harness._internal.workflows.case.symptom import Symptom
+from multicast_harness._internal.workflows.health.symptom import Symptom
 
 _FENCING = frozenset({EventKind.WATCHDOG_EXPIRED, EventKind.FENCING})
 _LOGGED = (LogEvent, TotemLogged)

@@ -1,14 +1,12 @@
-"""The state of a cluster, in a common form for the nodes' outputs and the model's records."""
+"""Derive the observed symptom of a cluster from the nodes' outputs."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Collection, Iterable, Iterator, Mapping
-from dataclasses import dataclass, field, replace
-from itertools import combinations
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
 
-from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.analysis.verdicts.redundancy import DownLink, describe_down_links
+from multicast_harness._internal.analysis.verdicts.redundancy import DownLink
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import EventKind
 from multicast_harness._internal.diagnostics.diagnosis.facts import ClusterLink, ClusterSeen
@@ -22,175 +20,12 @@ from multicast_harness._internal.diagnostics.diagnosis.incidents.current_state i
 from multicast_harness._internal.diagnostics.diagnosis.incidents.types import Timeline
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import stopped_hosts
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import (
-    Delivery,
-    Direction,
     link_directions,
 )
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.quality_findings import damaged_frames
+from multicast_harness._internal.workflows.health.symptom import Symptom, View
 
-__all__ = ["Delivery", "Direction", "Symptom", "View", "observe"]
-
-_MAX_GROUPS = 4
 _SAME_MEMBERSHIP_S = 3.0
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class View:
-    """One node's view of the membership and of quorum. None means that a value is unknown."""
-
-    members: frozenset[str] | None = None
-    count: int | None = None
-    is_quorate: bool | None = None
-
-    def fits(self, other: View) -> bool:
-        """Return whether two views agree on every value that is known in both."""
-        pairs = (
-            (self.members, other.members),
-            (self.count, other.count),
-            (self.is_quorate, other.is_quorate),
-        )
-        return all(own is None or theirs is None or own == theirs for own, theirs in pairs)
-
-    def is_degraded(self, size: int) -> bool:
-        """Return whether quorum is lost, or the membership has fewer than ``size`` nodes."""
-        return self.is_quorate is False or (self.count is not None and self.count < size)
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Symptom:
-    """The state of a cluster with ``size`` nodes, as far as it is known.
-
-    ``links`` maps each node whose link states are known to the links that it considers to be down. ``probes``
-    tells for each tested sender and receiver whether multicast arrived. ``is_past`` is True if the views come
-    from the logs of an incident that had ended when the nodes' status was collected. ``is_disturbed`` is
-    True if the input shows some other symptom, such as retransmissions. ``stopped`` names the nodes on which
-    corosync is not running. ``healthy_now`` describes the latest status if that shows no fault.
-    """
-
-    size: int = 0
-    views: Mapping[str, View] = field(default_factory=dict)
-    links: Mapping[str, frozenset[DownLink]] = field(default_factory=dict)
-    probes: Mapping[tuple[str, str], bool] = field(default_factory=dict)
-    is_past: bool = False
-    is_disturbed: bool = False
-    stopped: tuple[str, ...] = ()
-    healthy_now: str = ""
-    is_stalled: bool = False
-    """Whether a ring currently retransmits, loses its token or re-forms, so that messages are delayed."""
-    directions: Mapping[Direction, Delivery] = field(default_factory=dict)
-    """The current delivery of small unicast packets, in the directions for which it is known."""
-    receive_errors: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
-    """The adapters of each node that count a significant number of damaged frames."""
-    lacks_device: bool = False
-    """Whether all nodes are members, but none of them has the vote of the quorum device."""
-    paused: tuple[str, ...] = ()
-    """The nodes on which corosync was not scheduled during the current incident."""
-
-    @property
-    def has_cluster_fault(self) -> bool:
-        """Whether any node has lost a member, quorum or a link."""
-        return any(view.is_degraded(self.size) for view in self.views.values()) or any(self.links.values())
-
-    @property
-    def is_faulty(self) -> bool:
-        """Whether the cluster has a fault or a probe lost multicast."""
-        return self.has_cluster_fault or not all(self.probes.values())
-
-    @property
-    def is_only_stalled(self) -> bool:
-        """Whether the ring is stalled although no node has lost a member, quorum or a link."""
-        return self.is_stalled and not self.has_cluster_fault
-
-    @property
-    def is_split_brain(self) -> bool:
-        """Whether two partitions that have no member in common both have quorum now."""
-        partitions = {
-            frozenset({node}) if view.count == 1 else view.members
-            for node, view in self.views.items()
-            if view.is_quorate and view.is_degraded(self.size)
-        }
-        pairs = combinations(filter(None, partitions), 2)
-        return not self.is_past and any(first.isdisjoint(second) for first, second in pairs)
-
-    def describe(self) -> str:
-        """Describe the state in one or more clauses, without a final full stop."""
-        stopped = [f"corosync is not running on {listed(self.stopped)}"] if self.stopped else []
-        clauses = [*self._memberships(), *stopped, *self._links(), *self._probes()]
-        clauses = clauses or (["all links are up"] if self.links else [])
-        return "; ".join([*clauses, *self._directions(), *self._disturbances()])
-
-    def _directions(self) -> Iterator[str]:
-        """Describe the loss that the link states do not show: partial loss, and loss in one direction."""
-        receivers: dict[tuple[str, int, str], list[str]] = {}
-        for direction, delivery in sorted(self.directions.items()):
-            (link, sender, receiver), reverse = direction, self.directions.get(direction.reverse())
-            if delivery is Delivery.SOME:
-                receivers.setdefault(("loses some packets", link, sender), []).append(receiver)
-            elif delivery is Delivery.NONE and reverse is Delivery.ALL:
-                receivers.setdefault(("fails only in the direction", link, sender), []).append(receiver)
-        for (loss, link, sender), names in list(receivers.items())[:_MAX_GROUPS]:
-            yield f"link {link} {loss} from {sender} to {listed(names)}"
-
-    def _disturbances(self) -> Iterator[str]:
-        if self.is_stalled:
-            yield "the ring is stalling"
-        adapters = [f"{listed(names)} on {node}" for node, names in self.receive_errors.items()]
-        if adapters and (self.is_faulty or self.is_stalled):
-            yield f"{listed(adapters)} received damaged frames"
-        if self.paused and (self.is_faulty or self.is_stalled):
-            yield f"corosync was paused on {listed(self.paused)}"
-
-    def _memberships(self) -> Iterator[str]:
-        groups: dict[View, list[str]] = {}
-        for node, view in sorted(self.views.items(), key=lambda entry: _order(entry[0])):
-            groups.setdefault(replace(view, members=None) if view.count == 1 else view, []).append(node)
-        largest = sorted(groups.items(), key=lambda group: -(group[0].count or 0))
-        clauses = [self._membership(view, nodes) for view, nodes in largest]
-        if len(clauses) > _MAX_GROUPS:
-            clauses[_MAX_GROUPS - 1 :] = [f"{len(clauses) - _MAX_GROUPS + 1} further views differ"]
-        yield from clauses
-
-    def _membership(self, view: View, nodes: list[str]) -> str:
-        quorum = {True: " with quorum", False: " without quorum", None: ""}[view.is_quorate]
-        names, is_plural = listed(nodes), len(nodes) > 1
-        if view.count is None:
-            return f"{names} {'are' if is_plural else 'is'}{quorum}"
-        if view.count == 1:
-            return f"{names} {'are each' if is_plural else 'is'} alone{quorum}"
-        if view.count == self.size == len(nodes):
-            return f"{self._seen(view.count, ())} form one membership{quorum}"
-        if view.members == frozenset(nodes):
-            return f"{names} form a membership{quorum}"
-        return f"{names} see{'' if is_plural else 's'} {self._seen(view.count, view.members or ())}{quorum}"
-
-    def _seen(self, count: int, members: Collection[str]) -> str:
-        if count == self.size:
-            return "both nodes" if count == 2 else f"all {count} nodes"
-        if members and not any(name.isdigit() for name in members):
-            return listed(sorted(members, key=_order))
-        return f"{count} of {self.size} nodes" if count < self.size else f"{count} nodes"
-
-    def _links(self) -> list[str]:
-        down = (link for links in self.links.values() for link in links)
-        return describe_down_links(
-            sorted(down, key=lambda link: (link.link, _order(link.node), _order(link.peer)))
-        )
-
-    def _probes(self) -> Iterator[str]:
-        lost = [pair for pair, arrived in self.probes.items() if not arrived]
-        if lost:
-            senders, receivers = (listed(sorted(names, key=_order)) for names in zip(*lost, strict=True))
-            yield (
-                f"multicast from {senders} does not reach {receivers} "
-                f"({len(lost)} of {len(self.probes)} tested paths)"
-            )
-        elif self.probes and not self.views:
-            yield "multicast arrives on all tested paths"
-
-
-def _order(name: str) -> tuple[int, str]:
-    """Return a sort key that puts n2 before n10."""
-    return len(name), name
 
 
 def observe(index: FactIndex) -> Symptom:
@@ -226,11 +61,17 @@ def observe(index: FactIndex) -> Symptom:
     )
     if symptom.has_cluster_fault:
         return symptom
+    if is_whole and any(map(_lacks_vote, latest_status(index.facts))):
+        return replace(symptom, healthy_now="", lacks_device=True, is_disturbed=True)
     earlier = _status_views(index, [seen for seen in index.all(ClusterSeen) if not seen.is_complete])
     past = replace(symptom, views=_worst_views(timeline) or earlier, links={}, directions={}, is_past=True)
     if past.has_cluster_fault and not stopped:
         return past
     return replace(symptom, probes=dict(_probes(index)), is_disturbed=index.has_symptoms)
+
+
+def _lacks_vote(seen: ClusterSeen) -> bool:
+    return seen.qdevice and seen.votes is not None and seen.votes < (seen.expected or 0)
 
 
 def _named_size(index: FactIndex) -> int:

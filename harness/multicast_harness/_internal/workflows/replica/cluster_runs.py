@@ -10,14 +10,15 @@ from pathlib import Path as FilePath
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import Record
 from multicast_harness._internal.analysis.observations.record import read
+from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import Delivery, Direction
 from multicast_harness._internal.engine.netns.hosts.commands import find_tool
 from multicast_harness._internal.engine.netns.replica.paths import Path
 from multicast_harness._internal.engine.runner.dispatch import Runs
 from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.errors import LabError, RuleRejectedError
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.workflows.case.symptom import Delivery, Direction, Symptom
-from multicast_harness._internal.workflows.cluster_health import RunHealth, measure_health
+from multicast_harness._internal.workflows.health.measurement import RunHealth, measure_health
+from multicast_harness._internal.workflows.health.symptom import Symptom
 from multicast_harness._internal.workflows.replica.budget import Budget
 from multicast_harness._internal.workflows.replica.cluster_scenario import FAULT, FIX, ClusterScenario, Onset
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostChange
@@ -144,7 +145,9 @@ class ClusterRuns:
         yield [Onset(healthy=resets)]
         likely = [Onset()] if resets else []
         if alone and len(faulty) > len(alone):  # The other nodes may survive on their tracked connections.
-            likely.insert(0, Onset(healthy=tuple(each for each in resets if each[0] not in alone), late=alone))
+            likely.insert(
+                0, Onset(healthy=tuple(each for each in resets if each[0] not in alone), late=alone)
+            )
         yield likely
         others = [Onset(healthy=resets, forgetful=faulty)] if faulty else []
         yield others + [Onset(first_sender=node) for node in first_senders if node in nodes]
@@ -195,17 +198,15 @@ class ClusterRuns:
         directions = dict(self._directions(scenario.onset))
         health = replace(health, symptom=replace(health.symptom, directions=directions))
         last = _health(history, scenario.observed_s - scenario.stable_s - 2, scenario.observed_s)
-        differences, is_compatible = (), True
-        if self.observed is not None:
-            differences = tuple(health.differences(self.observed))
-            if not (self.observed.has_cluster_fault or self.observed.is_stalled or self.observed.stopped):
-                differences = differences or (
-                    () if last.symptom.lacks_device else ("that the cluster still works",)
-                )
-            explains = scenario.onset.injection is None and can_explain(
-                self.observed, health.symptom, self.replica.application, self.lost
-            )
-            is_compatible = not differences or explains
+        observed, application = self.observed, self.replica.application
+        differences = () if observed is None else tuple(health.differences(observed))
+        is_compatible = not differences
+        if observed is not None and not _shows_fault(observed):
+            # An idle ring does not notice the loss of multicast, but the replica is under load.
+            differences = differences or ("that the cluster still works",)
+            is_compatible = any(path.destination.is_multicast for path in self.lost)
+        elif observed is not None and scenario.onset.injection is None and not observed.lacks_device:
+            is_compatible |= can_explain(observed, health.symptom, application, self.lost)
         return FaultRun(
             scenario=scenario,
             records=records,
@@ -221,6 +222,12 @@ class ClusterRuns:
             if path.source_port == path.port and path.sender != path.receiver:
                 delivery = Delivery.NONE if path in self.lost else Delivery.ALL
                 yield Direction(path.link, path.sender, path.receiver), delivery
+
+
+def _shows_fault(observed: Symptom) -> bool:
+    return (
+        observed.has_cluster_fault or observed.is_stalled or observed.lacks_device or bool(observed.stopped)
+    )
 
 
 def _health(history: History, since_s: float, until_s: float) -> RunHealth:

@@ -115,6 +115,8 @@ class ClusterScenario:
         """Return the expectation that the cluster is complete, and has been stable for a while."""
         check: Section = {"cluster": CLUSTER, "at": duration(at_s), "since": duration(at_s - self.stable_s)}
         check |= {"ring": "whole", "quorate": "all", "new_rings": 0}
+        if self._replica.application.quorum_server is not None and self._is_installed:
+            check["device_vote"] = "all"
         return check | ({"links": "up"} if self._config.transport is Transport.KNET else {})
 
     def _traffic(self) -> Section:

@@ -7,8 +7,12 @@ from typing import Protocol
 
 from multicast_harness._internal.engine.netns.replica.paths import Path
 from multicast_harness._internal.engine.netns.replica.trial import Observation
+from multicast_harness._internal.workflows.health.symptom import Symptom
 from multicast_harness._internal.workflows.replica.cluster_runs import ClusterRuns, FaultRun, FixRun
+from multicast_harness._internal.workflows.replica.cluster_scenario import Onset
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostChange
+from multicast_harness._internal.workflows.replica.linux_states import can_revert
+from multicast_harness._internal.workflows.replica.matching import working_paths
 from multicast_harness._internal.workflows.replica.trials import Trials
 
 _NOT_HEALED = (
@@ -22,7 +26,13 @@ _MAX_FIRST_SENDERS = 2
 class Daemon(Protocol):
     """Runs an application in a replica. ``fails`` must be called first."""
 
-    def fails(self, resets: Sequence[HostChange], lost: Sequence[Path], likely_fix: Sequence[HostChange]) -> bool:
+    @property
+    def working(self) -> frozenset[Path]:
+        """The paths that work on the real hosts, according to the evidence."""
+
+    def fails(
+        self, resets: Sequence[HostChange], lost: Sequence[Path], likely_fix: Sequence[HostChange]
+    ) -> bool:
         """Return whether the recorded state fails. The ``resets`` bring back its ``lost`` paths.
 
         The test of the ``likely_fix`` may start in the background.
@@ -38,10 +48,14 @@ class Daemon(Protocol):
 class OnlyProbes:
     """An application whose daemon does not run. The probes are its only check."""
 
+    working: frozenset[Path] = frozenset()
+
     def __init__(self, trials: Trials) -> None:
         self._trials = trials
 
-    def fails(self, resets: Sequence[HostChange], lost: Sequence[Path], likely_fix: Sequence[HostChange]) -> bool:
+    def fails(
+        self, resets: Sequence[HostChange], lost: Sequence[Path], likely_fix: Sequence[HostChange]
+    ) -> bool:
         """Return False, because no daemon has failed."""
         del resets, lost, likely_fix
         return False
@@ -61,7 +75,9 @@ class Keepalived(OnlyProbes):
 
     recorded: Observation | None = None
 
-    def fails(self, resets: Sequence[HostChange], lost: Sequence[Path], likely_fix: Sequence[HostChange]) -> bool:
+    def fails(
+        self, resets: Sequence[HostChange], lost: Sequence[Path], likely_fix: Sequence[HostChange]
+    ) -> bool:
         """Return whether a virtual router fails, if necessary with another first sender."""
         del resets, likely_fix
         usual = self._trials.first_sender
@@ -84,13 +100,19 @@ class Corosync:
     def __init__(self, trials: Trials, runs: ClusterRuns) -> None:
         self._trials = trials
         self.runs = runs
+        self.working = frozenset(working_paths(runs.observed or Symptom(), trials.application.paths))
         self.fault: FaultRun | None = None
         self.fix: FixRun | None = None
 
-    def fails(self, resets: Sequence[HostChange], lost: Sequence[Path], likely_fix: Sequence[HostChange]) -> bool:
+    def fails(
+        self, resets: Sequence[HostChange], lost: Sequence[Path], likely_fix: Sequence[HostChange]
+    ) -> bool:
         """Return whether the cluster fails, however the fault has begun."""
         self.runs.lost = lost
         senders = [self._trials.first_sender] if self._trials.first_sender else _unicast_senders(lost)
+        if lost and self.working.issuperset(lost):  # The real cluster has survived this loss.
+            self.fault = self.runs.run_fault(Onset(healthy=tuple(filter(can_revert, resets))))
+            return not self.fault.is_healthy
         self.fault = self.runs.reproduce(resets, senders, likely_fix)
         return not self.fault.is_healthy
 

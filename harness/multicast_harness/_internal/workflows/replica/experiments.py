@@ -88,12 +88,13 @@ class Experiments:
         findings.lost = tuple(path for path in self._paths if path in lost)
         findings.heals = self._explain_lost_paths(findings.causes)
         resets = _resets(findings.causes)
+        self._set_aside_survived_causes()
         if findings.causes and findings.heals:
             self._explain_other_orders()
         findings.repairs = self._repairs_for_probes()
         self._drop_covered_repairs()
         self._on_progress(f"running {self._trials.application.name} in the replica")
-        likely_fix = findings.changes if findings.heals else []
+        likely_fix = findings.changes if findings.causes and findings.heals else []
         findings.daemon_fails = self._daemon.fails(resets, findings.lost, likely_fix)
         if findings.daemon_fails:
             self._explain_daemon()
@@ -117,6 +118,16 @@ class Experiments:
             trials.first_sender = next(
                 (first for first in self._first_senders if trials.lost_if_first(first, ())), ""
             )
+
+    def _set_aside_survived_causes(self) -> None:
+        """Treat a setting as latent if it only drops probes on paths that work in the real cluster."""
+        findings, trials = self.findings, self._trials
+        for cause in list(findings.causes) if self._daemon.working.intersection(findings.lost) else ():
+            others = _resets(other for other in findings.culprits if other is not cause)
+            remaining = trials.lost(_resets(findings.culprits), self._paths)
+            if trials.lost(others, self._paths) - remaining <= self._daemon.working:
+                findings.causes.remove(cause)
+                findings.latent.append(cause)
 
     def _explain_other_orders(self) -> None:
         """Add the latent settings that drop probes only if a certain host sends first."""
@@ -151,7 +162,7 @@ class Experiments:
         if found is not by_probes or cluster is None or cluster.transport is not Transport.KNET:
             found = without_redundant(found, self._heals_daemon)
         if found != by_probes:
-            findings.latent += (suspect for suspect in by_probes if suspect not in found)
+            findings.latent = [suspect for suspect in findings.culprits if suspect not in found]
             findings.causes, findings.repairs = found, []
             findings.repairs = self._repairs_for_probes()
         findings.heals = True

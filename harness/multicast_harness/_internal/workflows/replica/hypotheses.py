@@ -8,8 +8,9 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any
 
+from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import Delivery, Direction
 from multicast_harness._internal.site.linux_commands import command
-from multicast_harness._internal.workflows.case.symptom import Delivery, Direction, Symptom
+from multicast_harness._internal.workflows.health.symptom import Symptom
 from multicast_harness._internal.workflows.replica.linux_states import Section, format_commands
 from multicast_harness._internal.workflows.replica.site_replica import SiteReplica
 
@@ -65,8 +66,11 @@ class Hypothesis:
         """Return whether the counters and logs that a run does not reproduce allow this fault."""
         if (self.kind is Kind.PAUSED_NODE) != any(host in observed.paused for host in self.hosts):
             return False
-        if self.kind in {Kind.PAUSED_NODE, Kind.FOREIGN_DEVICE}:
+        if self.kind is Kind.PAUSED_NODE:
             return True
+        if self.kind is Kind.FOREIGN_DEVICE:  # It takes only packets that are sent to the node.
+            sent = (seen for each, seen in observed.directions.items() if each.sender in self.hosts)
+            return Delivery.NONE not in sent
         if self.kind is Kind.RANDOM_LOSS and Delivery.ALL in self.delivery and not observed.directions:
             return False  # Loss in both directions stands for all three cases.
         # A rate limit drops small packets too while the link is busy.

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from multicast_harness._internal.workflows.replica.cluster_runs import ClusterRuns, FaultRun, FixRun
 from multicast_harness._internal.workflows.replica.cluster_scenario import Onset, injection_duration_s
 from multicast_harness._internal.workflows.replica.hypotheses import Hypothesis, Kind, list_hypotheses
+from multicast_harness._internal.workflows.replica.kernel_state.model import HostChange
 from multicast_harness._internal.workflows.replica.trial_lab import StalledError
 
 
@@ -15,6 +16,8 @@ from multicast_harness._internal.workflows.replica.trial_lab import StalledError
 class Injections:
     """The results so far. ``matches`` starts with the most likely fault, which ``removal`` removes again."""
 
+    resets: tuple[HostChange, ...] = ()
+    """The changes that keep latent settings from disturbing the runs."""
     tried: list[Hypothesis] = field(default_factory=list)
     matches: list[tuple[Hypothesis, FaultRun]] = field(default_factory=list)
     removal: FixRun | None = None
@@ -30,11 +33,11 @@ class Injections:
         assert runs.observed is not None
         duration_s = injection_duration_s(runs.replica)
         hypotheses = list_hypotheses(runs.replica, runs.observed, suspected, hinted, duration_s)
-        runs.start([Onset(injection=hypothesis) for hypothesis in hypotheses])
+        runs.start([Onset(injection=hypothesis, permanent=self.resets) for hypothesis in hypotheses])
         for number, hypothesis in enumerate(hypotheses, 1):
             on_progress(f"testing hypothesis {number} of {len(hypotheses)}: {hypothesis.text}")
             try:
-                run = runs.run_fault(Onset(injection=hypothesis))
+                run = runs.run_fault(Onset(injection=hypothesis, permanent=self.resets))
             except StalledError:
                 continue  # A hypothesis that cannot be run is not listed as tried.
             self.tried.append(hypothesis)
@@ -42,4 +45,4 @@ class Injections:
                 self.matches.append((hypothesis, run))
         if self.matches:
             on_progress("removing the injected fault")
-            self.removal = runs.run_fix(self.matches[0][1].scenario.onset, ())
+            self.removal = runs.run_fix(self.matches[0][1].scenario.onset, (), restarts=False)

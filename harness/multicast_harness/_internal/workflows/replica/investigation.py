@@ -13,7 +13,7 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.workflows.case.symptom import Symptom
+from multicast_harness._internal.workflows.health.symptom import Symptom
 from multicast_harness._internal.workflows.replica.application import QUORUM_DEVICE_LINK
 from multicast_harness._internal.workflows.replica.budget import Budget, OutOfTimeError
 from multicast_harness._internal.workflows.replica.cluster_runs import ClusterRuns, FaultRun
@@ -69,6 +69,12 @@ class Investigation:
     def fault(self) -> FaultRun | None:
         """The run of the cluster in its recorded state, or None if corosync has not run."""
         return self.daemon.fault if isinstance(self.daemon, Corosync) else None
+
+    @property
+    def survivors(self) -> list[str]:
+        """The nodes whose link works in the real cluster, although it would not come up again."""
+        paths = self.daemon.working.intersection(self.findings.lost)
+        return sorted({name for path in paths for name in (path.sender, path.receiver)})
 
     @property
     def runs_real_daemon(self) -> bool:
@@ -172,6 +178,7 @@ class _Investigator:
             self._try_snooping(result)
         daemon = result.daemon
         if isinstance(daemon, Corosync) and not result.findings.daemon_fails and self._has_symptom(daemon):
+            result.injections.resets = tuple((each.host, each.reset) for each in result.findings.culprits)
             result.injections.run(
                 daemon.runs, self._question.suspected, self._question.hinted, self._on_progress
             )

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from itertools import combinations, permutations
 
 from multicast_harness._internal.analysis.verdicts.redundancy import DownLink
+from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import Direction
 from multicast_harness._internal.engine.netns.replica.paths import Path
-from multicast_harness._internal.workflows.case.symptom import Direction, Symptom
+from multicast_harness._internal.workflows.health.symptom import Symptom
 from multicast_harness._internal.workflows.replica.application import Application
 
 _Pairs = set[frozenset[str]]
@@ -56,6 +57,21 @@ def in_replica(observed: Symptom, application: Application) -> Symptom:
         stopped=tuple(node for node in map(rename, observed.stopped) if node in hosts),
         paused=tuple(map(rename, observed.paused)),
     )
+
+
+def working_paths(observed: Symptom, paths: Iterable[Path]) -> Iterator[Path]:
+    """Yield the paths that work according to the evidence, although it shows the failure of others."""
+    if observed.is_past or not (observed.has_cluster_fault or observed.lacks_device):
+        return
+    down = _down_links(observed.links, set(observed.links))
+    for path in paths:
+        ends = frozenset({path.sender, path.receiver})
+        if (
+            observed.links.keys() >= ends
+            and (path.link, ends) not in down
+            and (down or observed.lacks_device)
+        ):
+            yield path
 
 
 def can_explain(

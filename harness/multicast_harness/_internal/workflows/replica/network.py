@@ -20,7 +20,6 @@ from multicast_harness._internal.workflows.replica.segments import Port, find_se
 STAND_IN_MEMBERSHIP_S = 5
 _STAND_IN_TIMERS = {"query_interval": "2s", "startup_interval": "2s", "max_response": "1s"}
 _MLD_QUERIER = IPv6Address("fe80::1")
-_USUAL_PREFIX = {4: 24, 6: 64}
 _Section = dict[str, Any]
 
 
@@ -170,8 +169,9 @@ class ReplicaNetwork:
             if chosen not in nics:
                 nics[chosen] = self._on_stand_in(self.segments.of_link.get(link, 1))
             # The commands of the host assign the address, so this prefix length has no effect.
-            key = "address" if address.version == 4 else "address6"
-            nics[chosen][key] = f"{address}/{_USUAL_PREFIX[address.version]}"
+            nics[chosen] |= (
+                {"address": f"{address}/24"} if address.version == 4 else {"address6": str(address)}
+            )
             self._endpoints[name, link] = chosen
         for name, known in self._application.addresses.items():
             if known:  # A node's name refers to its first interface.

@@ -9,9 +9,9 @@ from typing import Any
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import HarnessError
+from multicast_harness._internal.files import write_atomically
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.files import write_atomically
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.loader import load

@@ -37,14 +37,15 @@ from multicast_harness._internal.workflows.case.replica.description import (
     describe_parts,
     describe_replica,
 )
-from multicast_harness._internal.workflows.case.replica.fix_steps import fix_step, remedy
+from multicast_harness._internal.workflows.case.replica.fix import replica_fix
+from multicast_harness._internal.workflows.case.replica.fix_steps import remedy
 from multicast_harness._internal.workflows.case.replica.hypotheses import (
     HYPOTHESIS_KEY,
     hypothesis_cause,
     list_matches,
     suspected_kinds,
 )
-from multicast_harness._internal.workflows.case.symptom import Symptom
+from multicast_harness._internal.workflows.health.symptom import Symptom
 from multicast_harness._internal.workflows.replica.application import Application, corosync_application
 from multicast_harness._internal.workflows.replica.investigation import (
     Investigation,
@@ -70,7 +71,6 @@ _LOOK_ELSEWHERE = (
 _CHECK_SWITCHES = "Check the switches and the cabling first, because a replica of the hosts is healthy."
 _CHECK_ABSENT = "Run `mcast collect` on {} too, because the fault can be there or in the network."
 _OUT_OF_TIME = "The time limit ended the experiments, so their findings are incomplete; raise --lab-within."
-_NOT_PERSISTENT = "the commands change only the running host; correct its configuration files as well"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -131,39 +131,8 @@ class Replication:
             return CaseFix(text=reading.faults[0].kind.remedy, is_verified=False, tested_in="replica")
         if self.investigation is None or not reading.faults or reading.faults[0].key != CAUSE_KEY:
             return None
-        findings = self.investigation.findings
-        if not findings.repairs:
-            return None
-        steps = [fix_step(suspect, change) for suspect, change in findings.corrections]
         others = (cause for cause in reading.assessment.faults if cause.key != CAUSE_KEY)
-        remaining = [f"{cause.title}; to fix it, {cause.kind.remedy}" for cause in others]
-        if not findings.heals:
-            remaining.append("a further fault, because the replica is not healthy after this fix")
-        name = self.investigation.replica.application.name
-        notes = list(findings.doubts)
-        if omissions := self.investigation.omissions:
-            more = f", and {len(omissions) - 1} more among the assumptions" if omissions[1:] else ""
-            notes.append(
-                f"the fix is not verified, because state that the replica lacks may also affect {name}: "
-                f"{omissions[0].location} ({omissions[0].reason}){more}"
-            )
-        notes += (
-            f"on {suspect.host}, {suspect.text} did not cause this fault, but it drops traffic that {name} "
-            "can need to recover"
-            for suspect in findings.latent
-        )
-        if absent := absent_nodes(self.investigation):
-            notes.append(f"the state of {absent} was not restored, and can contain the same fault")
-        if any(step.commands and not step.notes for step in steps):
-            notes.append(_NOT_PERSISTENT)
-        return CaseFix(
-            text="; also ".join(dict.fromkeys(remedy(suspect) for suspect, _ in findings.corrections)),
-            is_verified=self.is_conclusive and findings.is_verified and not omissions,
-            tested_in="replica",
-            steps=tuple(steps),
-            notes=tuple(map(replace_unprintable, notes)),
-            remaining=tuple(remaining),
-        )
+        return replica_fix(self.investigation, others, is_conclusive=self.is_conclusive)
 
 
 def _with_ranking(reading: Reading, causes: tuple[Cause, ...]) -> Reading:
@@ -213,7 +182,7 @@ def _with_next_step(reading: Reading, investigation: Investigation, report: Repl
         if omissions := investigation.omissions:
             action = f"Check {omissions[0].location} first, because the healthy replica lacks this state."
         # Any more specific finding has a better next check than this general advice.
-        is_vague = not reading.faults or reading.faults[0].key == "link-down"
+        is_vague = not reading.faults or reading.faults[0].key in {"link-down", "one-way-loss"}
         return Replication(report=report, investigation=investigation, action=action if is_vague else "")
     return Replication(report=report, investigation=investigation)
 
@@ -307,6 +276,7 @@ def _causes(investigation: Investigation, *, is_reproduced: bool) -> Iterator[Ca
     effect = f"disrupts {application.name}"
     if investigation.replica.queriers:  # The replica is healthy on switches that do not snoop.
         effect += " by blocking IGMP or MLD"
+    repairs = dict(findings.corrections)
     for suspect in findings.causes:
         text = replace_unprintable(suspect.text)
         is_switch = suspect.state_class is StateClass.SWITCH
@@ -328,7 +298,7 @@ def _causes(investigation: Investigation, *, is_reproduced: bool) -> Iterator[Ca
             title=f"on {suspect.host}, {text} {effect}",
             command="",
             tells="",
-            remedy=remedy(suspect),
+            remedy=remedy(suspect, repairs.get(suspect)),
         )
         yield Cause(
             kind=kind,

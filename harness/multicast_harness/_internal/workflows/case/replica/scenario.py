@@ -33,7 +33,7 @@ _MARGIN_S = 5
 def replica_scenario_text(investigation: Investigation, report: CaseReport) -> str:
     """Return the scenario, after both of its variants have passed in a lab. Raises NoScenarioError."""
     daemon, injections = investigation.daemon, investigation.injections
-    if injections.matches and injections.removal is not None and injections.removal.survives_restarts:
+    if injections.matches and injections.removal is not None and injections.removal.recovers:
         hypothesis, run = injections.matches[0]
         title, source = f"Hypothesis: {hypothesis.text}", "the fault was injected, and matches the evidence"
         sections = _cluster(run, injections.removal, "The injected fault is removed.")
@@ -55,13 +55,15 @@ def replica_scenario_text(investigation: Investigation, report: CaseReport) -> s
 def _cluster(fault: FaultRun, fix: FixRun, about_fix: str) -> Section:
     """Return the scenario of two runs, with the expectations that their records meet."""
     scenario = fault.scenario
-    sections = scenario.sections(fix.changes)
+    is_restarted = scenario.onset.injection is None
+    sections = scenario.sections(fix.changes, restarts=is_restarted)
     variants = sections["variants"]
     before = [scenario.whole_before_fault()] if scenario.onset.starts_healthy else []
     symptoms = _passing(sections, FAULT, list(_symptoms(fault)), fault.records)
     if not symptoms:
         raise NoScenarioError(f"no expectation can express the symptom: {describe_run(fault)}")
     checks = [scenario.healthy_at(scenario.recovered_s), scenario.healthy_at(scenario.restarted_s)]
+    checks = checks if is_restarted else checks[:1]
     healthy = _passing(sections, FIX, checks, fix.records)
     if checks[-1] not in healthy:
         raise NoScenarioError("the expectations of a healthy cluster do not pass after the fix")
@@ -87,7 +89,7 @@ def _symptoms(run: FaultRun) -> Iterator[Section]:
         if any(symptom.links.values()):
             yield at_end | {"links": "down"}
     if symptom.lacks_device:
-        yield at_end | {"votes": "missing"}
+        yield at_end | {"device_vote": "missing"}
     if symptom.is_stalled and not any(view.is_degraded(symptom.size) for view in symptom.views.values()):
         since = at_end | {"since": duration(scenario.effect_s)}
         yield since | {"new_rings": {"at_least": 1}}
@@ -154,7 +156,10 @@ def _check(sections: Section, backend: str) -> None:
     with tempfile.TemporaryDirectory(prefix="mcast-replica-") as folder, Runs() as runs:
         for variant in (FAULT, FIX):
             runs.submit(
-                variant, RunRequest(plan=plan_of(sections, variant, Path(folder)), backend=backend, parent=Path(folder))
+                variant,
+                RunRequest(
+                    plan=plan_of(sections, variant, Path(folder)), backend=backend, parent=Path(folder)
+                ),
             )
         for variant in (FAULT, FIX):
             outcome = runs.wait(variant)

@@ -77,7 +77,7 @@ class Snapshots:
             for gap in inputs.unread:
                 if gap.host == name and _FIREWALL_COMMAND.match(gap.command):
                     recording.note(Row((), gap.name, 0), f"the replica lacks firewall rules: {gap.reason}")
-            files = [member for member in inputs.members if member.host == name]
+            files = [member for member in (*inputs.members, *inputs.unparsed) if member.host == name]
             self._hosts.append(host)
             self._files.append(files)
             documents = read_documents(name, files)

@@ -2,16 +2,21 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.verdicts.availability import Availability
 from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.analysis.verdicts.redundancy import DownLink, down_links, has_link_records
+from multicast_harness._internal.analysis.verdicts.redundancy import (
+    DownLink,
+    down_links,
+    has_link_records,
+    without_device_vote,
+)
+from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import Delivery
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.workflows.case.symptom import Delivery, Symptom, View
+from multicast_harness._internal.workflows.health.symptom import Symptom, View
 
 _STALL_S = 1.0
 """The shortest delay of messages that counts as a stall."""
@@ -51,8 +56,10 @@ class RunHealth:
                 senders.append(direction.sender)
         if senders:
             yield f"the packets that {listed(list(dict.fromkeys(senders)))} can send"
-        if observed.is_stalled and not own.is_stalled and not observed.has_cluster_fault:
+        if observed.is_only_stalled and not own.is_stalled:
             yield "the progress of messages"
+        if observed.lacks_device and not own.lacks_device:
+            yield "the vote of the quorum device"
         if set(observed.stopped) != set(own.stopped):
             yield "the nodes on which corosync runs"
 
@@ -70,21 +77,13 @@ def measure_health(
     availability = Availability(history, cluster)
     stopped = [end.host for end in history.clusters.failures(cluster.number, until_s)]
     running = [node for node in cluster.hosts if node not in stopped]
-    views = {names[node]: list(_views(availability, node, period_s, names)) for node in running}
-    links: dict[str, list[frozenset[DownLink]]] = {names[node]: [] for node in running}
-    for at_s in (
-        range(math.ceil(since_s), math.floor(until_s) + 1) if has_link_records(history, cluster) else ()
-    ):
-        down = down_links(history, cluster, at_s)
-        for node in running:
-            own = (link for link in down if link.node == node)
-            links[names[node]].append(
-                frozenset(replace(each, node=names[node], peer=names[each.peer]) for each in own)
-            )
+    views = {names[node]: list(ring_views(availability, node, period_s, names)) for node in running}
+    changes_s = {record.at_s for record in history.tools.knet.records if since_s < record.at_s < until_s}
+    states = [links_by_node(history, cluster, at_s, names) for at_s in (since_s, *sorted(changes_s), until_s)]
+    links = {names[node]: [state[names[node]] for state in states if state] for node in running}
     pauses = availability.pauses_between(since_s, until_s)
     is_stalled = any(pause.length_s > availability.regular_s + _STALL_S for pause in pauses)
     is_stalled |= any(history.clusters.changes(cluster.number, node, since_s, until_s) for node in running)
-    reports = (history.clusters.quorum(cluster.number, node, until_s) for node in running)
     has_all = all(view[-1].count == len(cluster.hosts) for view in views.values())
     symptom = Symptom(
         size=len(cluster.hosts),
@@ -92,9 +91,7 @@ def measure_health(
         links={node: seen[-1] for node, seen in links.items() if seen},
         stopped=tuple(names[node] for node in stopped),
         is_stalled=is_stalled,
-        lacks_device=bool(cluster.qnetd_host)
-        and has_all
-        and all(r and r.votes < r.expected_votes for r in reports),
+        lacks_device=has_all and bool(without_device_vote(history, cluster, until_s)),
     )
     return RunHealth(
         symptom=symptom,
@@ -103,7 +100,19 @@ def measure_health(
     )
 
 
-def _views(
+def links_by_node(
+    history: History, cluster: PlanCorosync, at_s: float, names: Mapping[str, str]
+) -> dict[str, frozenset[DownLink]]:
+    """Return the links that each node considers to be down. The result is empty if the run has no links."""
+    if not has_link_records(history, cluster):
+        return {}
+    links: dict[str, set[DownLink]] = {names[node]: set() for node in cluster.hosts}
+    for link in down_links(history, cluster, at_s):
+        links[names[link.node]].add(replace(link, node=names[link.node], peer=names[link.peer]))
+    return {node: frozenset(down) for node, down in links.items()}
+
+
+def ring_views(
     availability: Availability, node: str, period_s: tuple[float, float], names: Mapping[str, str]
 ) -> Iterator[View]:
     """Yield a node's membership and quorum at the end of each of its rings in a period, in order."""

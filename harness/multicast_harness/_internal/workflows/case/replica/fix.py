@@ -1,0 +1,84 @@
+"""Assemble the fix of a case from the repairs that healed its replica."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause
+from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.reporting.case import CaseFix, FixStep
+from multicast_harness._internal.terminal import replace_unprintable
+from multicast_harness._internal.workflows.case.repair import command_steps
+from multicast_harness._internal.workflows.case.replica.description import absent_nodes
+from multicast_harness._internal.workflows.case.replica.fix_steps import fix_steps, fix_text
+from multicast_harness._internal.workflows.emit.hosts import commands_between
+from multicast_harness._internal.workflows.fix.search import apply_changes
+from multicast_harness._internal.workflows.replica.daemons import Corosync
+from multicast_harness._internal.workflows.replica.investigation import Investigation
+
+_RESTART = "systemctl restart corosync"
+
+
+def replica_fix(
+    investigation: Investigation, others: Iterable[Cause], *, is_conclusive: bool
+) -> CaseFix | None:
+    """Return the fix, or None if the replica has no repair. ``others`` lists the further probable faults."""
+    findings = investigation.findings
+    if not findings.repairs:
+        return None
+    remaining = [f"{cause.title}; to fix it, {cause.kind.remedy}" for cause in others]
+    if not findings.heals:
+        remaining.append("a further fault, because the replica is not healthy after this fix")
+    on_hosts = [correction for correction in findings.corrections if correction[1].on_switch is None]
+    return CaseFix(
+        text=fix_text(findings.corrections),
+        is_verified=is_conclusive and findings.is_verified and not investigation.omissions,
+        tested_in="replica",
+        steps=(*_switch_steps(investigation), *fix_steps(on_hosts), *_restarts(investigation)),
+        notes=tuple(map(replace_unprintable, (*findings.doubts, *_notes(investigation)))),
+        remaining=tuple(remaining),
+    )
+
+
+def _switch_steps(investigation: Investigation) -> Iterator[FixStep]:
+    imported = investigation.replica.network.imported
+    for suspect, change in investigation.findings.corrections:
+        if imported is not None and change.on_switch is not None:
+            fixed = apply_changes(imported.variant, [change.on_switch])
+            steps = command_steps(commands_between(imported.variant.scenario, fixed.scenario))
+            yield from steps or [FixStep(device=suspect.host, text=change.instruction)]
+
+
+def _restarts(investigation: Investigation) -> Iterator[FixStep]:
+    """Yield the restarts of corosync, if the replica recovered only after them."""
+    run = investigation.daemon.fix if isinstance(investigation.daemon, Corosync) else None
+    if run is not None and run.survives_restarts and not run.recovers:
+        for node in investigation.replica.application.daemon_hosts:
+            yield FixStep(
+                device=node, text="restart corosync, unless the cluster has recovered", commands=(_RESTART,)
+            )
+
+
+def _notes(investigation: Investigation) -> Iterator[str]:
+    name = investigation.replica.application.name
+    if omissions := investigation.omissions:
+        more = f", and {len(omissions) - 1} more among the assumptions" if omissions[1:] else ""
+        yield (
+            f"the fix is not verified, because state that the replica lacks may also affect {name}: "
+            f"{omissions[0].location} ({omissions[0].reason}){more}"
+        )
+    for suspect in investigation.findings.latent:
+        yield (
+            f"on {suspect.host}, {suspect.text} did not cause this fault, but it drops traffic that {name} "
+            "can need to recover"
+        )
+    for _, change in investigation.findings.corrections:
+        if change.on_switch is not None and change.on_switch.about:
+            yield change.on_switch.about
+    if survivors := investigation.survivors:
+        yield (
+            f"{join_names(survivors)} reach each other only through connections that began before the fault; "
+            "without this fix, they will drop out too after a reboot"
+        )
+    if absent := absent_nodes(investigation):
+        yield f"the state of {absent} was not restored, and can contain the same fault"
