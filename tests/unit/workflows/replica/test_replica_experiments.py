@@ -1,24 +1,28 @@
 """The decisions of the experiments, on a simulated lab in which each fault drops the probes of one path."""
 
 from dataclasses import replace
-from ipaddress import ip_address
+from ipaddress import ip_address, ip_interface, ip_network
 from itertools import permutations
 
-from multicast_harness._internal.engine.netns.replica.daemon_logs import CorosyncCheck
+import pytest
 from multicast_harness._internal.engine.netns.replica.paths import Path
 from multicast_harness._internal.engine.netns.replica.trial import Observation
+from multicast_harness._internal.engine.netns.replica.vrrp_states import KeepalivedCheck
 from multicast_harness._internal.site.linux_commands import command
 from multicast_harness._internal.workflows.replica.application import Application
-from multicast_harness._internal.workflows.replica.experiments import Experiments
+from multicast_harness._internal.workflows.replica.daemons import Keepalived
+from multicast_harness._internal.workflows.replica.experiments import Experiments, Findings
 from multicast_harness._internal.workflows.replica.kernel_state.model import (
     Change,
     HostState,
+    Interface,
     StateClass,
     Step,
     Suspect,
 )
-from multicast_harness._internal.workflows.replica.replica import Replica
-from multicast_harness._internal.workflows.replica.wiring import wire
+from multicast_harness._internal.workflows.replica.network import ReplicaNetwork
+from multicast_harness._internal.workflows.replica.site_replica import SiteReplica
+from multicast_harness._internal.workflows.replica.trials import Trials
 
 ADDRESSES = {f"n{number}": ip_address(f"10.0.0.{number}") for number in (1, 2, 3)}
 PATHS = {
@@ -32,22 +36,35 @@ PATHS = {
     for sender, receiver in permutations(ADDRESSES, 2)
 }
 APPLICATION = Application(
-    name="corosync",
+    name="keepalived",
     addresses={name: {0: address} for name, address in ADDRESSES.items()},
     paths=tuple(PATHS.values()),
-    daemon=CorosyncCheck(node_ids={}, links=(), stable_s=1.0),
+    keepalived=KeepalivedCheck(routers={}, stable_s=1.0),
     daemon_hosts=tuple(ADDRESSES),
 )
 
 
-def make_replica(run, steps=(), documents={}):  # noqa: B006  not modified
-    hosts = [HostState(name=name, steps=steps, documents=documents) for name in ADDRESSES]
-    replica = Replica(run, hosts, wire(hosts, APPLICATION.addresses), APPLICATION)
-    replica.daemon = APPLICATION.daemon
-    return replica
+def make_replica(run, **state):
+    hosts = {}
+    for name, address in ADDRESSES.items():
+        adapter = Interface(name="eth0", addresses=(ip_interface((address, 24)),))
+        hosts[name] = HostState(name=name, interfaces=(adapter,), **state)
+    network = ReplicaNetwork(list(hosts.values()), APPLICATION, None)
+    trials = Trials(run, SiteReplica(hosts=hosts, application=APPLICATION, network=network))
+    trials.keepalived = APPLICATION.keepalived
+    return trials
 
 
-def experiment(faults, *, tolerated=(), only_if_first=(), escapes_together=False, without_suspect=()):
+def search(trials, suspects, working=()):
+    daemon, findings = Keepalived(trials), Findings()
+    daemon.working = frozenset(PATHS[pair] for pair in working)
+    Experiments(trials, daemon, suspects, lambda _: None).run(findings)
+    return findings
+
+
+def experiment(
+    faults, *, tolerated=(), only_if_first=(), escapes_together=False, without_suspect=(), working=()
+):
     """Return the replica and its findings. ``faults`` maps each faulty sender to the peer that it loses."""
 
     def run(trial):
@@ -69,9 +86,7 @@ def experiment(faults, *, tolerated=(), only_if_first=(), escapes_together=False
         if host not in without_suspect
     ]
     replica = make_replica(lambda trial: list(run(trial)))
-    experiments = Experiments(replica, suspects, lambda _: None)
-    experiments.run(APPLICATION.paths)
-    return replica, experiments.findings
+    return replica, search(replica, suspects, working)
 
 
 def summarise(findings):
@@ -108,6 +123,41 @@ def test_sender_of_lost_probes_is_tried_first_if_the_daemon_escapes_the_fault():
     assert (replica.first_sender, findings.daemon_fails) == ("n2", True)
 
 
+def test_loss_on_a_path_that_works_in_the_real_cluster_is_not_a_cause():
+    _, findings = experiment({"n3": "n1", "n2": "n1"}, tolerated=["n2"], working=[("n2", "n1")])
+    assert ([cause.host for cause in findings.causes], [each.host for each in findings.latent]) == (
+        ["n3"],
+        ["n2"],
+    )
+
+
+@pytest.mark.parametrize("has_narrow_repair", [True, False])
+def test_fix_must_keep_the_other_routes(has_narrow_repair):
+    wide, narrow = Change(commands=(command("wide"),)), Change(commands=(command("narrow"),))
+
+    def run(trial):
+        done = []
+        for stage in trial.stages:
+            done += stage.commands.get("n1", ())
+            lost = frozenset() if done else frozenset({PATHS["n1", "n2"]}).intersection(trial.paths)
+            looked_up = () if command("wide") in done else trial.hosts[0].lookups
+            routes = {("n1", address): "tun0" for address in looked_up}
+            if stage.limit_s:
+                yield Observation(
+                    restore_errors={}, stage_errors=(), lost=lost, routes=routes, is_healthy=not lost
+                )
+
+    repairs = (lambda _: [wide, narrow]) if has_narrow_repair else None
+    details = {"text": "", "quote": "", "file": "", "line": 0}
+    suspect = Suspect(host="n1", state_class=StateClass.RULE, reset=wide, repairs=repairs, **details)
+    trials = make_replica(lambda trial: list(run(trial)), destinations=(ip_network("100.64.0.0/10"),))
+    findings = search(trials, [suspect])
+    assert (findings.repairs, findings.is_verified) == (
+        [narrow if has_narrow_repair else wide],
+        has_narrow_repair,
+    )
+
+
 def test_healthy_replica_keeps_the_usual_order():
     replica, findings = experiment({})
     assert (replica.first_sender, findings.is_faulty) == ("", False)
@@ -125,14 +175,14 @@ def test_rule_set_that_keeps_failing_is_left_out_with_an_assumption():
     healthy = Observation(restore_errors={}, stage_errors=(), is_healthy=True)
 
     def reject_first_line(trial):
-        loader = trial.hosts[0].commands[-1]
+        loader = (command("ip"), *trial.hosts[0].commands)[-1]
         lines = [number for number, line in enumerate(loader.input.split("\n"), 1) if line]
-        errors = {("n1", 1): f"ipset: Error in line {lines[0]}: unknown type"} if lines else {}
+        errors = {("n1", 0): f"ipset: Error in line {lines[0]}: unknown type"} if lines else {}
         return [replace(healthy, restore_errors=errors)]
 
     step = Step(command=command("ipset", "restore"), document="sets", file="ipset.txt")
     sets = "".join(f"create set{number} hash:new\n" for number in range(30))
-    replica = make_replica(reject_first_line, (step,), {"sets": sets})
+    replica = make_replica(reject_first_line, steps=(step,), documents={"sets": sets})
     replica.restore()
     assert step not in replica.hosts["n1"].steps
     assert replica.hosts["n1"].assumptions[-1].text == "ipset restore"

@@ -1,21 +1,18 @@
 """The comparison of a replica's fault with the observed fault, and the advice if they differ."""
 
 from dataclasses import replace
-from types import SimpleNamespace
 
 import pytest
 from multicast_harness._internal.analysis.verdicts.redundancy import DownLink
 from multicast_harness._internal.diagnostics.diagnosis.assessment import assess
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause, KnownCause
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
-from multicast_harness._internal.engine.netns.replica.daemon_logs import CorosyncCheck, DaemonState
-from multicast_harness._internal.engine.netns.replica.trial import Observation
-from multicast_harness._internal.workflows.case.replica.symptom import matches_cluster
+from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import Delivery, Direction
+from multicast_harness._internal.workflows.health.measurement import RunHealth
 from multicast_harness._internal.workflows.health.symptom import Symptom, View
-from multicast_harness._internal.workflows.replica.experiments import Findings
-from multicast_harness._internal.workflows.replica.investigation import Investigation
+from multicast_harness._internal.workflows.replica.matching import can_explain, working_paths
 
-from tests.unit.workflows.replica.test_replica_experiments import ADDRESSES, PATHS, make_replica
+from tests.unit.workflows.replica.test_replica_experiments import ADDRESSES, APPLICATION, PATHS
 
 ALL = "n1 n2 n3"
 
@@ -26,31 +23,64 @@ def observe(*memberships):
     return Symptom(size=3, views=dict(zip(ADDRESSES, views, strict=True)))
 
 
-def isolated_nodes(faulty_host, lost=()):
-    """Return an investigation in which every node is alone, although no link is down."""
-    replica = make_replica(lambda _: [])
-    replica.daemon = CorosyncCheck(node_ids={}, links=(), stable_s=1.0)
-    daemons = dict.fromkeys(ADDRESSES, DaemonState())
-    findings = Findings(
-        lost=tuple(PATHS[pair] for pair in lost),
-        daemon=Observation(restore_errors={}, stage_errors=(), is_healthy=False, daemons=daemons),
-        causes=[SimpleNamespace(host=faulty_host)],
-    )
-    return Investigation(replica=replica, findings=findings, backend="virtual")
+def down(*pairs):
+    links = dict.fromkeys(ADDRESSES, frozenset())
+    for node, peer in pairs:
+        links[node] |= {DownLink(link=0, node=node, peer=peer)}
+    return links
+
+
+def run_health(*states):
+    """Return the health of a run that goes through some symptoms."""
+    views = {node: frozenset(state.views[node] for state in states) for node in ADDRESSES}
+    links = {node: frozenset(state.links[node] for state in states) for node in states[0].links}
+    return RunHealth(symptom=states[-1], views=views, links=links)
+
+
+WHOLE, SPLIT, ALONE = observe(ALL, ALL, ALL), observe("n1 n2", "n1 n2", "n3"), observe("n1", "n2", "n3")
+LINK_DOWN = replace(WHOLE, links=down(("n1", "n3"), ("n3", "n1")))
+N3_TO_N1 = Direction(0, "n3", "n1")
+
+
+@pytest.mark.parametrize(
+    ("observed", "states", "differences"),
+    [
+        (SPLIT, [SPLIT], 0),
+        (SPLIT, [ALONE], 1),
+        (SPLIT, [SPLIT, ALONE], 0),
+        (LINK_DOWN, [LINK_DOWN], 0),
+        (LINK_DOWN, [replace(WHOLE, links=down())], 1),
+        (LINK_DOWN, [LINK_DOWN, replace(WHOLE, links=down())], 0),
+        (replace(WHOLE, is_stalled=True), [WHOLE], 1),
+        (replace(WHOLE, is_stalled=True), [replace(WHOLE, is_stalled=True)], 0),
+        (replace(WHOLE, lacks_device=True), [WHOLE], 1),
+        (
+            replace(SPLIT, directions={N3_TO_N1: Delivery.ALL}),
+            [replace(SPLIT, directions={N3_TO_N1: Delivery.NONE})],
+            1,
+        ),
+        (replace(SPLIT, stopped=("n3",)), [SPLIT], 1),
+    ],
+)
+def test_run_must_show_each_part_of_the_evidence_at_some_time(observed, states, differences):
+    assert len(list(run_health(*states).differences(observed))) == differences
 
 
 @pytest.mark.parametrize(("lost", "matches"), [(("n1", "n2"), True), (("n2", "n3"), False)])
 def test_outdated_full_membership_is_ignored_in_a_split_cluster(lost, matches):
-    assert matches_cluster(observe("n1", "n2 n3", ALL), isolated_nodes("n2", [lost])) == matches
+    assert can_explain(observe("n1", "n2 n3", ALL), ALONE, APPLICATION, [PATHS[lost]]) == matches
 
 
-@pytest.mark.parametrize(
-    ("faulty_host", "second_view", "matches"), [("n1", "n2", True), ("n2", "n2", False), ("n1", ALL, False)]
-)
-def test_down_link_of_the_faulty_host_matches_a_split_replica(faulty_host, second_view, matches):
-    links = {"n1": frozenset({DownLink(link=0, node="n1", peer="n3")})}
-    observed = replace(observe(ALL, second_view, ALL), links=links)
-    assert matches_cluster(observed, isolated_nodes(faulty_host)) == matches
+@pytest.mark.parametrize(("second_view", "matches"), [("n2", True), (ALL, False)])
+def test_down_link_matches_a_split_replica_only_if_the_cluster_is_split_too(second_view, matches):
+    observed = replace(observe(ALL, second_view, ALL), links=down(("n1", "n3")))
+    assert can_explain(observed, ALONE, APPLICATION, []) == matches
+
+
+def test_links_that_are_up_count_as_working_only_beside_a_link_that_is_down():
+    working = {(path.sender, path.receiver) for path in working_paths(LINK_DOWN, PATHS.values())}
+    assert working == PATHS.keys() - {("n1", "n3"), ("n3", "n1")}
+    assert not list(working_paths(replace(SPLIT, links=down()), PATHS.values()))
 
 
 def test_next_step_skips_a_cause_without_a_command():

@@ -5,11 +5,13 @@ from ipaddress import ip_address, ip_interface
 import pytest
 from multicast_harness._internal.workflows.replica.application import COROSYNC_CONF, corosync_application
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostState, Interface
-from multicast_harness._internal.workflows.replica.wiring import wire
+from multicast_harness._internal.workflows.replica.kernel_state.stand_ins import stand_in_server
+from multicast_harness._internal.workflows.replica.network import ReplicaNetwork
+from multicast_harness._internal.workflows.replica.site_replica import SiteReplica
 
 
-def interface(name, *addresses, kind="", lower=()):
-    return Interface(name=name, kind=kind, lower=lower, addresses=tuple(map(ip_interface, addresses)))
+def interface(name, *addresses, **settings):
+    return Interface(name=name, **settings, addresses=tuple(map(ip_interface, addresses)))
 
 
 def corosync_conf(totem="", rings=("10.0.0.{}",)):
@@ -36,12 +38,26 @@ def two_links(number, *interfaces):
     return host(number, *(interfaces or usual), conf=corosync_conf(rings=("10.0.0.{}", "10.0.1.{}")))
 
 
-def wiring_of(*hosts):
-    return wire(hosts, corosync_application(hosts).addresses)
+def replica_of(*hosts):
+    application = corosync_application(hosts)
+    if (server := application.quorum_server) and server.is_stand_in:
+        hosts += (stand_in_server(server.name, server.address, hosts),)
+    network = ReplicaNetwork(hosts, application, None)
+    states = {state.name: state for state in (*hosts, network.router) if state}
+    return SiteReplica(hosts=states, application=application, network=network)
 
 
-def switches(wiring, name):
-    return {adapter.name: adapter.switch for adapter in wiring.adapters[name]}
+def nics(replica, name):
+    replica.bare_plan()  # the network must be valid
+    return replica.network_section()["nodes"][name]["nics"]
+
+
+def switches(replica, name):
+    return {adapter: nic["on"] for adapter, nic in nics(replica, name).items()}
+
+
+def router_commands(replica):
+    return list(map(str, replica.network.router.commands))
 
 
 @pytest.mark.parametrize(
@@ -82,16 +98,16 @@ def test_no_stand_ins_are_added_if_their_link_is_unknown(addresses):
 
 def test_wrong_prefix_length_does_not_merge_the_switches_of_two_links():
     wide = two_links(3, interface("eth0", "10.0.0.3/8"), interface("eth1", "10.0.1.3/24"))
-    wiring = wiring_of(two_links(1), two_links(2), wide)
-    assert switches(wiring, "n3") == switches(wiring, "n1") == {"eth0": "sw1", "eth1": "sw2"}
+    replica = replica_of(two_links(1), two_links(2), wide)
+    assert switches(replica, "n3") == switches(replica, "n1") == {"eth0": "stand-in1", "eth1": "stand-in2"}
 
 
 @pytest.mark.parametrize("name", ["eth1", "ens20"])
 def test_adapter_that_lost_its_address_stays_on_its_link(name):
-    wiring = wiring_of(
+    replica = replica_of(
         two_links(1), two_links(2), two_links(3, interface("eth0", "10.0.0.3/24"), interface(name))
     )
-    assert switches(wiring, "n3") == {"eth0": "sw1", name: "sw2"}
+    assert switches(replica, "n3") == {"eth0": "stand-in1", name: "stand-in2"}
 
 
 def test_vlans_on_one_bond_share_a_switch():
@@ -100,14 +116,14 @@ def test_vlans_on_one_bond_share_a_switch():
         bond = interface("bond0", kind="bond", lower=("eth0", "eth1"))
         return two_links(n, interface("eth0"), interface("eth1"), bond, *vlans)
 
-    assert switches(wiring_of(*map(bonded, (1, 2, 3))), "n2") == {"eth0": "sw1", "eth1": "sw1"}
+    assert switches(replica_of(*map(bonded, (1, 2, 3))), "n2") == {"eth0": "stand-in1", "eth1": "stand-in1"}
 
 
 def test_second_bridge_port_on_the_same_switch_has_no_carrier():
     bridge = interface("br0", "10.0.0.3/24", kind="bridge", lower=("eth0", "eth1"))
-    wiring = wiring_of(host(1), host(2), host(3, interface("eth0"), interface("eth1"), bridge))
-    assert wiring.looping == (("n3", "eth1"),)
-    assert [adapter.has_carrier for adapter in wiring.adapters["n3"]] == [True, False]
+    replica = replica_of(host(1), host(2), host(3, interface("eth0"), interface("eth1"), bridge))
+    assert replica.network.segments.looping == (("n3", "eth1"),)
+    assert [nic.get("port") for nic in nics(replica, "n3").values()] == [None, "down"]
 
 
 def test_router_is_added_only_if_no_subnet_contains_all_nodes():
@@ -115,6 +131,46 @@ def test_router_is_added_only_if_no_subnet_contains_all_nodes():
     routed = [
         host(n, interface("eth0", f"10.0.{n}.5/24"), conf=conf, gateways=[f"10.0.{n}.1"]) for n in (1, 2, 3)
     ]
-    assert "ip address add 10.0.2.1/24 dev sw1" in map(str, wiring_of(*routed).router.commands)
+    assert "ip address add 10.0.2.1/24 dev net1" in router_commands(replica_of(*routed))
     narrow = host(3, interface("eth0", "10.0.0.3/30"), gateways=["10.0.0.2"])
-    assert wiring_of(host(1), host(2), narrow).router is None
+    assert replica_of(host(1), host(2), narrow).network.router is None
+
+
+def test_guests_are_cabled_to_their_hypervisor_whose_uplink_joins_the_link():
+    def guest(n):
+        return host(n, interface("eth0", f"10.0.0.{n}/24", cable=("hv", f"tap{n}")))
+
+    interfaces = (
+        interface("eno1"),
+        interface("tap1", cable=("n1", "eth0")),
+        interface("tap2", cable=("n2", "eth0")),
+        interface("fwbr2", kind="bridge", lower=("tap2", "fwln2")),
+        interface("fwln2", kind="veth", peer="fwpr2"),
+        interface("fwpr2", kind="veth", peer="fwln2"),
+        interface("vmbr0", kind="bridge", lower=("eno1", "tap1", "fwpr2")),
+    )
+    replica = replica_of(guest(1), guest(2), host(3), HostState(name="hv", interfaces=interfaces))
+    assert switches(replica, "hv") == {"eno1": "stand-in1", "tap1": "n1.eth0", "tap2": "n2.eth0"}
+    assert switches(replica, "n3") == {"eth0": "stand-in1"}
+    assert replica.network.segments.link_ports["n2", 0] == [("hv", "eno1")]
+
+
+@pytest.mark.parametrize(
+    ("server", "expected"),
+    [
+        ("10.0.0.9", {"ip link set dev net1.5 master to-qnetd"}),
+        ("192.0.2.9", {"ip address add 10.0.0.254/24 dev net1.5", "ip address add 192.0.2.1/24 dev net3"}),
+    ],
+    ids=["bridged", "routed"],
+)
+def test_quorum_server_is_reachable_from_nodes_that_tag_their_frames(server, expected):
+    conf = corosync_conf() + f"quorum {{\ndevice {{\nmodel: net\nnet {{\nhost: {server}\n}}\n}}\n}}\n"
+
+    def tagging(n):
+        vlan = interface("v5", f"10.0.0.{n}/24", kind="vlan", vlan=5, lower=("eth0",))
+        return host(n, interface("eth0"), vlan, conf=conf, gateways=["10.0.0.254"])
+
+    replica = replica_of(*map(tagging, (1, 2, 3)))
+    assert expected <= set(router_commands(replica))
+    assert switches(replica, "stand-in-qnetd") == {"eth0": "stand-in3"}
+    assert {path.port for path in replica.application.paths if path.receiver == "stand-in-qnetd"} == {5403}

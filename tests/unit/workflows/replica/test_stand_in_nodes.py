@@ -4,7 +4,7 @@ import pytest
 from multicast_harness._internal.ingest.bundles import open_inputs
 from multicast_harness._internal.workflows.replica.application import COROSYNC_CONF, corosync_application
 from multicast_harness._internal.workflows.replica.kernel_state.hosts import Snapshots
-from multicast_harness._internal.workflows.replica.wiring import wire
+from multicast_harness._internal.workflows.replica.network import ReplicaNetwork
 
 from tests.sosreports import RULES, write_sosreport
 
@@ -45,8 +45,8 @@ def test_subnet_that_excludes_the_peers_is_suspect(tmp_path):
 def test_stand_in_of_another_subnet_is_behind_the_router(tmp_path):
     application, hosts = restore(tmp_path, gateway="10.0.0.254", peers=("10.0.1.1", "10.0.2.1"))
     assert "ip route add 10.0.0.13/32 via 10.0.1.2 dev link0" in commands(hosts["n1"])
-    router = wire([host.state for host in hosts.values()], application.addresses).router
-    expected = {f"ip address add {gateway}/24 dev sw1" for gateway in ("10.0.0.254", "10.0.1.2", "10.0.2.2")}
+    router = ReplicaNetwork([host.state for host in hosts.values()], application, None).router
+    expected = {f"ip address add {gateway}/24 dev net1" for gateway in ("10.0.0.254", "10.0.1.2", "10.0.2.2")}
     assert expected <= set(map(str, router.commands))
     assert not hosts["n3"].suspects
 

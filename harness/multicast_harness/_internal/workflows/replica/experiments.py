@@ -30,8 +30,8 @@ _MAX_SWITCH_PAIRS = 5
 class Findings:
     """The results of the experiments so far.
 
-    ``lost`` and ``daemon_fails`` describe the replica as it was recorded. ``heals`` is True if resetting all causes
-    leaves no fault. ``repairs`` has one change for each cause, and then for each latent setting.
+    ``lost`` and ``daemon_fails`` describe the replica as it was recorded. ``heals`` is True if resetting
+    all causes leaves no fault. ``repairs`` has one change for each cause, and then for each latent setting.
     ``is_verified`` is True if the repairs healed the running replica, without side effects.
     ``doubts`` explains what failed when the repairs were tested.
     """

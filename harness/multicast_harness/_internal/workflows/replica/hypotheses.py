@@ -115,10 +115,12 @@ def _places(
         if delivery is not Delivery.ALL:
             pairs.add(frozenset(direction[1:]))
             links.add(direction.link)
-    for node, view in observed.views.items() if not pairs else ():
+    separated: set[frozenset[str]] = set()
+    for node, view in observed.views.items():
         members = view.members or ({node} if view.count == 1 else nodes)
-        pairs |= {frozenset((node, peer)) for peer in nodes if peer not in members and peer != node}
-    counts = Counter(name for pair in pairs for name in pair)
+        separated |= {frozenset((node, peer)) for peer in nodes if peer not in members and peer != node}
+    counts = Counter(name for pair in (*pairs, *separated) for name in pair)
+    pairs = pairs or separated
     hints = (*observed.paused, *observed.receive_errors, *hinted)
     ranked = sorted(nodes, key=lambda name: (-counts[name], name not in hints))
     affected = tuple(sorted(links.intersection(all_links))) or all_links

@@ -105,8 +105,8 @@ class Investigation:
         first = self.fault.scenario.onset.first_sender if self.fault else ""
         if first := first or self.trials.first_sender:
             yield (
-                f"{first} is assumed to have sent first, with empty neighbour and connection tables; the fault "
-                "does not appear otherwise"
+                f"{first} is assumed to have sent first, with empty neighbour and connection tables; the "
+                "fault does not appear otherwise"
             )
         untested = "and its configuration is not tested"
         if isinstance(self.daemon, Corosync) and (reason := self.daemon.runs.why_built_in):

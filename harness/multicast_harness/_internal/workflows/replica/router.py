@@ -104,7 +104,7 @@ def _connect_server(builder: _Builder, server: HostState, address: Address, node
     owner = next(iter(owners_of(server, address)), None)
     if owner is None:
         return
-    segment = max(builder.segments.of_port.values(), default=0) + len(builder.segments.of_link) + 1
+    segment = max(*builder.segments.of_port.values(), *builder.segments.of_link.values()) + 1
     builder.ports |= {(server.name, name): segment for name in adapters_below(server, owner.name)}
     for node in nodes:
         for interface in node.interfaces:

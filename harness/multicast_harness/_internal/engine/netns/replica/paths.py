@@ -10,8 +10,9 @@ from ipaddress import IPv4Address, IPv6Address
 class Path:
     """Packets that one host must be able to send to another. The destination can be a multicast group.
 
-    The ports are 0 for a protocol other than UDP and TCP. A source port of 0 is chosen by the kernel. ``link`` is the
-    number of the corosync link. ``receiver_address`` identifies the interface that joins a group.
+    The ports are 0 for a protocol other than UDP and TCP. A source port of 0 is chosen by the kernel.
+    ``link`` is the number of the corosync link. ``receiver_address`` identifies the interface that joins a
+    group.
     """
 
     sender: str

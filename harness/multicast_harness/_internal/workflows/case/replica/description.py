@@ -81,8 +81,8 @@ def compare(investigation: Investigation) -> tuple[ReplicaStatus, str]:
     if run is not None and run.differences:
         status = ReplicaStatus.PARTLY_REPRODUCED
         text = (
-            f"It shows a fault that can produce the observed one, but it differs in {' and in '.join(run.differences)}, "
-            "which can depend on the order of events."
+            "It shows a fault that can produce the observed one, but it differs in "
+            f"{' and in '.join(run.differences)}, which can depend on the order of events."
         )
     elif run is not None and run.scenario.onset.starts_healthy:
         text = (

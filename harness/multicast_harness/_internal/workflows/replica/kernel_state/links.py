@@ -81,8 +81,8 @@ def select_links(
 ) -> dict[str, Link]:
     """Return the interfaces of the replica, with stand-ins for the kinds that it cannot create.
 
-    The interfaces of guests are left out, except those that connect the ``guest_ports`` to a bridge. Bonds run
-    LACP only if the replica ``has_lacp`` on its switches.
+    The interfaces of guests are left out, except those that connect the ``guest_ports`` to a bridge. Bonds
+    run LACP only if the replica ``has_lacp`` on its switches.
     """
     needed = _guest_paths(links, guest_ports)
     parents = {link.parent for link in links.values() if link.kind != "veth"}

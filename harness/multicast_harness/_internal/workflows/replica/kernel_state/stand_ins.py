@@ -70,7 +70,7 @@ def stand_in_host(name: str, model: Host, addresses: Mapping[str, _Addresses]) -
 
 
 def stand_in_server(name: str, address: IPv4Address | IPv6Address, nodes: Sequence[HostState]) -> HostState:
-    """Return a quorum server that has one adapter. It has a default route unless it shares a node's subnet."""
+    """Return a quorum server with one adapter, and a default route unless it shares a node's subnet."""
     subnets = []
     for node in nodes:
         subnets += (own.network for interface in node.interfaces for own in interface.addresses)

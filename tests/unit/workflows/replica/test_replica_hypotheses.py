@@ -1,0 +1,66 @@
+"""The choice of the faults to inject, and the scenarios that inject them."""
+
+from dataclasses import replace
+
+import pytest
+from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import Delivery, Direction
+from multicast_harness._internal.workflows.replica.cluster_scenario import (
+    FAULT,
+    FIX,
+    ClusterScenario,
+    Onset,
+    injection_duration_s,
+)
+from multicast_harness._internal.workflows.replica.hypotheses import Kind, list_hypotheses
+from multicast_harness._internal.workflows.replica.site_replica import plan_of
+
+from tests.unit.workflows.replica.test_replica_matching import SPLIT, WHOLE
+from tests.unit.workflows.replica.test_replica_network import corosync_conf, host, replica_of
+
+STALLED = replace(WHOLE, is_stalled=True)
+
+
+def cluster(transport="knet"):
+    return replica_of(*(host(n, conf=corosync_conf(f"transport: {transport}")) for n in (1, 2, 3)))
+
+
+def hypotheses(observed, transport="knet", suspected=(), hinted=()):
+    replica = cluster(transport)
+    return list_hypotheses(replica, observed, suspected, hinted, injection_duration_s(replica))
+
+
+def test_faults_are_injected_at_the_isolated_node():
+    found = hypotheses(SPLIT)
+    assert {each.hosts for each in found} == {("n3",)}
+    assert {each.kind for each in found} == set(Kind) - {Kind.MULTICAST_LOSS, Kind.PAUSED_NODE}
+
+
+def test_ping_counters_select_the_direction():
+    directions = {Direction(0, "n3", "n1"): Delivery.NONE, Direction(0, "n1", "n3"): Delivery.ALL}
+    (found,) = hypotheses(replace(SPLIT, directions=directions))
+    assert found.steps == ((0.0, {"impair": {"from": "n3.eth0", "to": "stand-in1", "loss": "100%"}}),)
+
+
+def test_logged_pause_excludes_the_network_faults():
+    (found,) = hypotheses(replace(STALLED, paused=("n2",)))
+    assert (found.kind, found.hosts) == (Kind.PAUSED_NODE, ("n2",))
+
+
+def test_stall_without_a_location_starts_with_all_nodes():
+    first = hypotheses(STALLED, "udp")[0]
+    assert (first.kind, first.hosts) == (Kind.MULTICAST_LOSS, ("n1", "n2", "n3"))
+
+
+def test_suspicion_of_the_rules_selects_the_kind_and_the_node():
+    first = hypotheses(STALLED, suspected=[Kind.SIZE_LIMIT], hinted=["n2"])[0]
+    assert (first.kind, first.hosts) == (Kind.SIZE_LIMIT, ("n2",))
+
+
+@pytest.mark.parametrize("kind", Kind)
+def test_every_injection_and_its_removal_can_be_planned(kind):
+    observed = replace(SPLIT, paused=("n3",)) if kind is Kind.PAUSED_NODE else SPLIT
+    hypothesis = next(each for each in hypotheses(observed, "udp") if each.kind is kind)
+    scenario = ClusterScenario(cluster("udp"), Onset(injection=hypothesis), is_installed=True)
+    fault, fix = (plan_of(scenario.sections((), restarts=False), variant) for variant in (FAULT, FIX))
+    assert min(action.at_s for action in fault.actions) == scenario.fault_s
+    assert max(action.at_s for action in fix.actions) <= scenario.observed_s + 1
