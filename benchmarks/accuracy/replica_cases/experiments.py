@@ -33,6 +33,8 @@ _BATCH_SIZES = (1, 1, 1, 1, 1, 1, 2, 2, 2, 3, 3, 4, 4, 6, 8, 12, 16, 24, 32, 48)
 _MAX_SUSPECTS, _MAX_REBUILDS, _MAX_PAUSED_LABS, _ATTEMPTS = 4, 16, 6, 3
 _PAIR_SHARE, _RESTART_SHARE = 0.15, 0.3
 MEMBERSHIP_TIMEOUT_S = 270
+_REPEATED_CONTROL_S = 3
+"""The healthy phase of a rebuilt lab, whose harmless changes have already passed the longer test."""
 _LIST_RULES = "nft list ruleset; for tool in iptables ip6tables; do $tool{suffix}-save; done"
 _NOT_A_RULE = re.compile(r"(table|chain|set|type|flags|elements) |[#*:}]|COMMIT|$")
 
@@ -241,7 +243,7 @@ def _reject_pauses(lab: Lab, ignored: Sequence[str] = ()) -> None:
         raise PauseError("the host's load paused corosync")
 
 
-def _record_once(case: Case, folder: Path) -> dict:
+def _record_once(case: Case, folder: Path, control_s: float) -> dict:
     """Build the final lab and collect its archives. Its healthy phase is the control for the faults."""
     site = case.site
     with Lab(site, lock_memory=True) as lab:
@@ -251,8 +253,7 @@ def _record_once(case: Case, folder: Path) -> dict:
         if not has_formed:
             raise LabError("the cluster did not form with the harmless changes")
         lab.expire_caches()
-        healthy_s = MEMBERSHIP_TIMEOUT_S if site.has_querier else 20
-        if not lab.stays_healthy(12 if case.faults else healthy_s):
+        if not lab.stays_healthy(control_s):
             raise LabError(f"the harmless changes disturbed the cluster: {lab.last_trouble}")
         faults = apply_all(lab, case.faults, identify=True)
         before = await_outage(lab, case) if faults else None
@@ -277,13 +278,20 @@ def _record_once(case: Case, folder: Path) -> dict:
     }
 
 
-def _record(case: Case, folder: Path) -> dict:
+def _record(case: Case, folder: Path, control_s: float) -> dict:
     for _ in range(_MAX_PAUSED_LABS):
         try:
-            return _record_once(case, folder)
+            return _record_once(case, folder, control_s)
         except PauseError as error:
             _log(f"repeated: {error}")
     raise LabError(f"the host's load paused corosync in {_MAX_PAUSED_LABS} labs")
+
+
+def _choose_control_s(case: Case) -> float:
+    """Return how long a new lab must stay healthy with only its harmless changes."""
+    if case.faults:
+        return 12
+    return MEMBERSHIP_TIMEOUT_S if case.site.has_querier else 20
 
 
 def _draw_host_case(site: Site, attempt: int, previous: Case | None) -> Case:
@@ -326,7 +334,11 @@ def generate(plan: Mapping[str, Any], folder: Path) -> dict:
         try:
             case = _draw_case(site, plan["kind"], attempt, case)
             _reject_hidden_faults(case)
-            return dict(plan) | _record(case, folder / "input") | {"discarded": discarded}
+            return (
+                dict(plan)
+                | _record(case, folder / "input", _choose_control_s(case))
+                | {"discarded": discarded}
+            )
         except LabError as error:
             _log(f"discarded: {error}")
             discarded.append(str(error))
@@ -338,7 +350,8 @@ def collect_again(truth: Mapping[str, Any], folder: Path) -> dict:
     discarded = list(truth["discarded"])
     for _ in range(_ATTEMPTS):
         try:
-            return dict(truth) | _record(Case.from_truth(truth), folder / "input") | {"discarded": discarded}
+            recorded = _record(Case.from_truth(truth), folder / "input", _REPEATED_CONTROL_S)
+            return dict(truth) | recorded | {"discarded": discarded}
         except LabError as error:
             discarded.append(str(error))
     raise LabError(json.dumps(discarded))

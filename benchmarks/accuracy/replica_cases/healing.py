@@ -10,7 +10,7 @@ from benchmarks.accuracy.diagnosis_cases.lab import LabError
 from benchmarks.accuracy.replica_cases.experiments import MEMBERSHIP_TIMEOUT_S, Case, apply_all, await_outage
 from benchmarks.accuracy.replica_cases.lab import Lab
 
-_STABLE_S, _STABLE_AFTER_RESTART_S = 8, 2
+_STABLE_S, _STABLE_AFTER_RESTART_S, _INTERMITTENT_S = 4, 2, 20
 _RECOVERY_S = 60
 """A wrong neighbour entry that a fix leaves behind can take 50 s to expire."""
 # A fix must not change a setting that the nodes share with the host.
@@ -59,6 +59,13 @@ def _recovers(lab: Lab, stable_s: float) -> bool:
     )
 
 
+def _choose_stable_s(case: Case) -> float:
+    # A change to snooping can restore multicast only until the memberships expire again.
+    if case.site.has_querier:
+        return MEMBERSHIP_TIMEOUT_S
+    return _INTERMITTENT_S if case.patience > 1 else _STABLE_S
+
+
 def _find_failed_restart(lab: Lab) -> str:
     """Restart every node in turn without tracked connections. Return the first one that does not rejoin."""
     for name in lab.nodes:
@@ -73,8 +80,7 @@ def _try_fix(lab: Lab, case: Case, steps: Sequence[Step]) -> dict:
     result = {"healed": False, "survives_restart": False, "undone": False}
     try:
         undo = _run_fix(lab, steps)
-        # A change to snooping can restore multicast only until the memberships expire again.
-        if not _recovers(lab, MEMBERSHIP_TIMEOUT_S if case.site.has_querier else _STABLE_S):
+        if not _recovers(lab, _choose_stable_s(case)):
             return result | {"problem": "corosync did not recover"}
         result["healed"] = True
         if name := _find_failed_restart(lab):
