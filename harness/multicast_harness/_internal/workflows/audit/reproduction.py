@@ -36,6 +36,10 @@ class BlockList(list[Data]):
     """A list that is written with one item per line."""
 
 
+class OneLine(dict[str, Data]):
+    """A mapping that is written in flow style, together with its content."""
+
+
 class _Dumper(yaml.SafeDumper):
     """A YAML dumper that follows the scenario parser's quoting rules and does not use aliases."""
 
@@ -57,6 +61,11 @@ _Dumper.yaml_implicit_resolvers = {
 _Dumper.add_representer(str, _Dumper.represent_str)
 _Dumper.add_representer(
     BlockList, lambda dumper, data: dumper.represent_sequence("tag:yaml.org,2002:seq", data, flow_style=False)
+)
+
+
+_Dumper.add_representer(
+    OneLine, lambda dumper, data: dumper.represent_mapping("tag:yaml.org,2002:map", data, flow_style=True)
 )
 
 

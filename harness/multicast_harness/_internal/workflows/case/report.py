@@ -191,7 +191,7 @@ class _Quoter:
         return CaseEvidence(text=evidence.text, quotes=quotes, omitted=len(located) - len(quotes))
 
     def _quote(self, at: Place, fact: Fact) -> Quote:
-        if isinstance(fact, ResetSetting):  # the input line can be a whole JSON document
+        if isinstance(fact, ResetSetting) and fact.quote:  # the input line can be a whole JSON document
             return Quote(location=str(at), text=fact.quote)
         if (pattern := _KEY_LINES.get(type(fact))) is not None:
             numbers = (

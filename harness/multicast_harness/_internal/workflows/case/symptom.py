@@ -61,8 +61,8 @@ def observe(index: FactIndex) -> Symptom:
     )
     if symptom.has_cluster_fault:
         return symptom
-    if is_whole and any(map(_lacks_vote, latest_status(index.facts))):
-        return replace(symptom, healthy_now="", lacks_device=True, is_disturbed=True)
+    if any(map(_lacks_vote, latest_status(index.facts))):
+        symptom = replace(symptom, lacks_device=True)
     earlier = _status_views(index, [seen for seen in index.all(ClusterSeen) if not seen.is_complete])
     past = replace(symptom, views=_worst_views(timeline) or earlier, links={}, directions={}, is_past=True)
     if past.has_cluster_fault and not stopped:

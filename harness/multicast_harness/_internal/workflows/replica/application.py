@@ -120,7 +120,7 @@ def corosync_application(hosts: Sequence[HostState], affected: Sequence[str] = (
     if server is not None and server.name in addresses:
         server = None
     if server is not None and config.quorum.device is not None:
-        paths += tuple(_quorum_paths(server, config.quorum.device.port, addresses))
+        paths += tuple(_quorum_paths(server, config.quorum.device.port, addresses, hosts))
     ranked = list(dict.fromkeys(name for name in (*affected, *addresses) if name in addresses))
     chosen = {*ranked[: _MAX_DAEMONS - 1], ranked[-1]}
     return Application(
@@ -145,14 +145,24 @@ def _quorum_server(config: ClusterConfig, hosts: Sequence[HostState]) -> QuorumS
 
 
 def _quorum_paths(
-    server: QuorumServer, port: int, addresses: Mapping[str, Mapping[int, Address]]
+    server: QuorumServer,
+    port: int,
+    addresses: Mapping[str, Mapping[int, Address]],
+    hosts: Sequence[HostState],
 ) -> Iterator[Path]:
-    """Yield the connection from each node to the server. The kernel chooses the actual source address."""
+    """Yield the connection from each node to the server, from an address in its subnet or near a gateway."""
     for name, known in addresses.items():
+        sources: list[Address] = []
+        for host in (host for host in hosts if host.name == name):
+            owned = [own for interface in host.interfaces for own in interface.addresses]
+            for target in (server.address, *host.gateways):
+                sources += (
+                    own.ip for own in owned if target in own.network and own.version == server.address.version
+                )
         yield Path(
             sender=name,
             receiver=server.name,
-            source=known[min(known)],
+            source=next(iter(sources), known[min(known)]),
             destination=server.address,
             receiver_address=server.address,
             protocol=IPPROTO_TCP,

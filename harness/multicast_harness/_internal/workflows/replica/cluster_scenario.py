@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.site.linux_commands import command
-from multicast_harness._internal.workflows.audit.reproduction import BlockList, variant_changes
+from multicast_harness._internal.workflows.audit.reproduction import BlockList, OneLine, variant_changes
 from multicast_harness._internal.workflows.replica.hypotheses import Hypothesis
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostChange
 from multicast_harness._internal.workflows.replica.linux_states import LinuxStates, Section, format_commands
@@ -171,4 +171,4 @@ def _detection_s(replica: SiteReplica) -> int:
 
 
 def _at(at_s: float, steps: Iterable[Section]) -> Iterator[Section]:
-    return ({"at": duration(at_s), **step} for step in steps)
+    return (OneLine(at=duration(at_s), **step) for step in steps)

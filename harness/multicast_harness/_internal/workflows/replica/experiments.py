@@ -87,9 +87,11 @@ class Experiments:
         lost = self._trials.lost((), self._paths)
         findings.lost = tuple(path for path in self._paths if path in lost)
         findings.heals = self._explain_lost_paths(findings.causes)
-        resets = _resets(findings.causes)
         self._set_aside_survived_causes()
         if findings.causes and findings.heals:
+            self._add_equal_rules()
+        resets = _resets(findings.culprits)
+        if findings.causes and findings.heals and not self._trials.is_one_way:
             self._explain_other_orders()
         findings.repairs = self._repairs_for_probes()
         self._drop_covered_repairs()
@@ -113,7 +115,7 @@ class Experiments:
         their addresses from their requests. Such faults are hidden if the peers send first.
         """
         trials = self._trials
-        trials.first_sender, trials.other_first_senders = "", ()
+        trials.first_sender, trials.other_first_senders, trials.is_one_way = "", (), False
         if not trials.lost((), self._paths):
             trials.first_sender = next(
                 (first for first in self._first_senders if trials.lost_if_first(first, ())), ""
@@ -122,12 +124,33 @@ class Experiments:
     def _set_aside_survived_causes(self) -> None:
         """Treat a setting as latent if it only drops probes on paths that work in the real cluster."""
         findings, trials = self.findings, self._trials
-        for cause in list(findings.causes) if self._daemon.working.intersection(findings.lost) else ():
+        survived = self._daemon.working.intersection(findings.lost)
+        for cause in list(findings.causes) if survived else ():
             others = _resets(other for other in findings.culprits if other is not cause)
             remaining = trials.lost(_resets(findings.culprits), self._paths)
-            if trials.lost(others, self._paths) - remaining <= self._daemon.working:
+            is_shared = bool(cause.rule) and sum(other.rule == cause.rule for other in findings.culprits) > 1
+            if not is_shared and trials.lost(others, self._paths) - remaining <= survived:
                 findings.causes.remove(cause)
                 findings.latent.append(cause)
+
+    def _add_equal_rules(self) -> None:
+        """Add the rules that cause the same fault on other nodes, or in the other direction.
+
+        If one direction is open, a stateful firewall accepts the other direction as its replies. A fix that
+        relies on this is fragile, so each direction must work alone where the nodes have equal rules.
+        """
+        findings, trials = self.findings, self._trials
+        rules = {cause.rule for cause in findings.causes if cause.rule}
+        equal = [each for each in self._suspects if each.rule in rules and each not in findings.culprits]
+
+        def heals(tried: Sequence[Suspect]) -> bool:
+            return not trials.lost(_resets([*findings.culprits, *tried]), self._paths)
+
+        trials.is_one_way = True
+        if equal and not heals(()) and heals(equal):
+            findings.causes += without_redundant(equal, heals)
+        else:
+            trials.is_one_way = False
 
     def _explain_other_orders(self) -> None:
         """Add the latent settings that drop probes only if a certain host sends first."""
@@ -211,7 +234,8 @@ class Experiments:
             is_cause = suspect in findings.causes
             changes = findings.changes[: len(findings.causes)] if is_cause else findings.changes
             others = [change for position, change in enumerate(changes) if position != index]
-            if others and trials.lost(others, self._paths) <= trials.lost(changes, self._paths):
+            has_other_on_host = any(host == suspect.host for host, _ in others)
+            if has_other_on_host and trials.lost(others, self._paths) <= trials.lost(changes, self._paths):
                 (findings.causes if is_cause else findings.latent).remove(suspect)
                 del findings.repairs[index]
 
@@ -296,19 +320,23 @@ class Experiments:
         """Choose the first repair of each setting that works while the later settings are reset."""
         causes = self.findings.culprits
         chosen, results = _resets(causes), list(fallbacks)
+        first_working: dict[str, int] = {}  # A repair that fails for a rule also fails for an equal rule.
         for index, cause in enumerate(causes):
-            for repair in cause.repairs(self._affected_paths(cause)) if cause.repairs is not None else ():
-                tried = [*chosen[:index], (cause.host, repair), *chosen[index + 1 :]]
+            repairs = cause.repairs(self._affected_paths(cause)) if cause.repairs is not None else ()
+            for position in range(first_working.get(cause.rule, 0) if cause.rule else 0, len(repairs)):
+                tried = [*chosen[:index], (cause.host, repairs[position]), *chosen[index + 1 :]]
                 if works(tried):
-                    chosen, results[index] = tried, repair
+                    chosen, results[index], first_working[cause.rule] = tried, repairs[position], position
                     break
         return results
 
     def _affected_paths(self, cause: Suspect) -> list[Path]:
         """Return the paths of a cause's host, on the links that the cause disrupts, or else on all links."""
+        own = [path for path in self._paths if cause.host in {path.sender, path.receiver}] or [*self._paths]
+        if len({path.link for path in own}) == 1:
+            return own
         others = _resets(other for other in self.findings.culprits if other is not cause)
         links = {path.link for path in self._trials.lost(others, self._paths)}
-        own = [path for path in self._paths if cause.host in {path.sender, path.receiver}]
         return [path for path in own if path.link in links] or own
 
     def _check_undo(self) -> None:

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
 from multicast_harness._internal.site.linux_commands import LinuxCommand, command
-from multicast_harness._internal.workflows.audit.reproduction import BlockList
+from multicast_harness._internal.workflows.audit.reproduction import BlockList, OneLine
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostChange, HostState
 from multicast_harness._internal.workflows.replica.site_replica import SiteReplica
 
@@ -28,7 +28,7 @@ class LinuxStates:
         """
         section = self._replica.network_section(changes)
         for name, node in section["nodes"].items():
-            node["linux"]["state"] = list(self._names(name, changes, label).values())
+            node["linux"] = OneLine(node["linux"], state=list(self._names(name, changes, label).values()))
             if commands := _commands(name, changes):
                 node["linux"]["commands"] = format_commands(commands)
         return section

@@ -46,6 +46,8 @@ class Trials:
         """The host that sends before its peers, with empty tables. Otherwise, all hosts start together."""
         self.other_first_senders: Sequence[str] = ()
         """Further hosts that ``lost`` tries as the first sender."""
+        self.is_one_way = False
+        """Whether ``lost`` probes each direction separately, so that no packet passes as a reply."""
         self._run = run
         self._results: dict[object, Observation] = {}
         check = self.application.keepalived
@@ -71,6 +73,13 @@ class Trials:
     ) -> frozenset[Path]:
         """Return the paths that fail after some changes. ``hosts`` limits the nodes that are restored."""
         hosts = {*hosts, *self.replica.helpers} if hosts else self.hosts
+        if self.is_one_way:
+            halves = (
+                [path for path in paths if (path.sender < path.receiver) is half] for half in (True, False)
+            )
+            return frozenset().union(
+                *(self._probe_trial(changes, half, hosts).lost for half in halves if half)
+            )
         others = (first for first in self.other_first_senders if first in hosts)
         lost = self._probe_trial(changes, paths, hosts).lost
         return lost.union(*(self._probe_trial(changes, paths, hosts, first).lost for first in others))

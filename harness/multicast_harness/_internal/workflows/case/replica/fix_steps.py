@@ -16,6 +16,7 @@ from multicast_harness._internal.workflows.replica.kernel_state.model import (
 )
 
 _UNTESTED = "the replica tested the equivalent change to the running host, and not this tool or file"
+_ANY_NODE = "any quorate node"
 
 
 def remedy(suspect: Suspect, change: Change | None = None) -> str:
@@ -55,7 +56,9 @@ def fix_steps(corrections: Sequence[tuple[Suspect, Change]]) -> list[FixStep]:
         steps.append(step)
     for lasting in _shared_changes(corrections):
         text, *notes = _printable(lasting.text, lasting.note, _UNTESTED)
-        steps.append(FixStep(device="", text=text, persist=_printable(*lasting.lines), notes=tuple(notes)))
+        steps.append(
+            FixStep(device=_ANY_NODE, text=text, persist=_printable(*lasting.lines), notes=tuple(notes))
+        )
     return steps
 
 

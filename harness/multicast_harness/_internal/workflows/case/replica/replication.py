@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
@@ -11,14 +11,8 @@ from multicast_harness._internal.diagnostics.diagnosis import verdict
 from multicast_harness._internal.diagnostics.diagnosis.assessment import assess
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import (
     Cause,
-    Evidence,
-    FaultSite,
-    KnownCause,
     Level,
 )
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.experiments import ResetSetting
-from multicast_harness._internal.diagnostics.diagnosis.facts import Place
-from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
 from multicast_harness._internal.errors import HarnessError, HostError
 from multicast_harness._internal.ingest.bundles.names import has_archive_suffix
 from multicast_harness._internal.ingest.load import Site
@@ -31,6 +25,7 @@ from multicast_harness._internal.reporting.case import (
 from multicast_harness._internal.site.flows import Flow
 from multicast_harness._internal.terminal import replace_unprintable
 from multicast_harness._internal.workflows.case.reading import Reading
+from multicast_harness._internal.workflows.case.replica.causes import CAUSE_KEY, found_causes, superseded
 from multicast_harness._internal.workflows.case.replica.description import (
     absent_nodes,
     compare,
@@ -38,7 +33,6 @@ from multicast_harness._internal.workflows.case.replica.description import (
     describe_replica,
 )
 from multicast_harness._internal.workflows.case.replica.fix import replica_fix
-from multicast_harness._internal.workflows.case.replica.fix_steps import remedy
 from multicast_harness._internal.workflows.case.replica.hypotheses import (
     HYPOTHESIS_KEY,
     hypothesis_cause,
@@ -52,7 +46,7 @@ from multicast_harness._internal.workflows.replica.investigation import (
     Question,
     investigate,
 )
-from multicast_harness._internal.workflows.replica.kernel_state.model import HostState, StateClass
+from multicast_harness._internal.workflows.replica.kernel_state.model import HostState
 from multicast_harness._internal.workflows.replica.matching import affected_hosts
 from multicast_harness._internal.workflows.replica.other_applications import (
     flow_application,
@@ -61,7 +55,6 @@ from multicast_harness._internal.workflows.replica.other_applications import (
 from multicast_harness._internal.workflows.replica.site_replica import NoReplicaError
 from multicast_harness._internal.workflows.trial import OnProgress
 
-CAUSE_KEY = "replica-experiment"
 _MATCHING = frozenset({ReplicaStatus.REPRODUCED, ReplicaStatus.PARTLY_REPRODUCED})
 _VRRP_OUTAGES = frozenset({"vrrp-two-masters", "vrrp-no-master", "vrrp-flapping", "vrrp-router-down"})
 _LOOK_ELSEWHERE = (
@@ -114,10 +107,10 @@ class Replication:
         if self.investigation is None or not self.investigation.findings.causes:
             return reading
         is_reproduced = self.report.status in _MATCHING
-        found = list(_causes(self.investigation, is_reproduced=is_reproduced))
+        found = list(found_causes(self.investigation, is_reproduced=is_reproduced))
         has_switches = self.investigation.replica.network.imported is not None
         inferred = [
-            _superseded(cause, has_switches=has_switches) if self.is_conclusive else cause
+            superseded(cause, has_switches=has_switches) if self.is_conclusive else cause
             for cause in reading.causes
         ]
         probable = [] if is_reproduced else list(reading.assessment.faults)
@@ -269,52 +262,3 @@ def _report(investigation: Investigation) -> ReplicaReport:
         causes=tuple(causes),
         hypotheses=tuple(list_matches(investigation)),
     )
-
-
-def _causes(investigation: Investigation, *, is_reproduced: bool) -> Iterator[Cause]:
-    findings, application = investigation.findings, investigation.replica.application
-    effect = f"disrupts {application.name}"
-    if investigation.replica.queriers:  # The replica is healthy on switches that do not snoop.
-        effect += " by blocking IGMP or MLD"
-    repairs = dict(findings.corrections)
-    for suspect in findings.causes:
-        text = replace_unprintable(suspect.text)
-        is_switch = suspect.state_class is StateClass.SWITCH
-        others = " and the other causes" if len(findings.causes) > 1 else ""
-        outcome = "is healthy" if findings.heals else "loses fewer probes"
-        setting = ResetSetting(
-            where=suspect.host,
-            at=Place(source=suspect.file, line=suspect.line or 1),
-            text=text,
-            quote=replace_unprintable(suspect.quote),
-        )
-        evidence = Evidence(
-            text=f"the replica fails with this setting, and {outcome} after resetting only it{others}",
-            facts=(setting,),
-            weight=Weight.PROVES,
-        )
-        kind = KnownCause(
-            key=CAUSE_KEY,
-            title=f"on {suspect.host}, {text} {effect}",
-            command="",
-            tells="",
-            remedy=remedy(suspect, repairs.get(suspect)),
-        )
-        yield Cause(
-            kind=kind,
-            score=Weight.PROVES if is_reproduced else Weight.FITS,
-            supports=(evidence,),
-            against=(),
-            doubtful=not is_reproduced,
-            sites=(FaultSite(switch=suspect.host) if is_switch else FaultSite(host=suspect.host),),
-        )
-
-
-def _superseded(cause: Cause, *, has_switches: bool) -> Cause:
-    """Rank an inferred cause below the experiment, unless it concerns a part that a replica does not have."""
-    is_untested = not has_switches and any(site.switch for site in cause.sites)
-    if not cause.kind.fault or cause.key.startswith("pacemaker") or is_untested:
-        return cause
-    if cause.kind.level is Level.CAUSE:
-        return replace(cause, doubtful=True)
-    return replace(cause, explained_by=(CAUSE_KEY,))

@@ -14,7 +14,12 @@ from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.net.protocols.firewall.packet import UDP
 from multicast_harness._internal.reporting.case import CaseReport
-from multicast_harness._internal.workflows.audit.reproduction import BlockList, dump_scenario, variant_changes
+from multicast_harness._internal.workflows.audit.reproduction import (
+    BlockList,
+    OneLine,
+    dump_scenario,
+    variant_changes,
+)
 from multicast_harness._internal.workflows.case.regression import MARK, NoScenarioError
 from multicast_harness._internal.workflows.case.replica.description import describe_replica, describe_run
 from multicast_harness._internal.workflows.replica.cluster_runs import FaultRun, FixRun
@@ -83,7 +88,7 @@ def _symptoms(run: FaultRun) -> Iterator[Section]:
         is_steady = all(len(views) == 1 for views in run.health.views.values()) and not symptom.stopped
         rings = {node: sorted(view.members or ()) for node, view in symptom.views.items()}
         if is_steady and any(len(members) < symptom.size for members in rings.values()):
-            yield at_end | {"ring": rings}
+            yield OneLine(at_end, ring=rings)
         else:
             yield at_end | {"ring": "split"}
         if any(symptom.links.values()):

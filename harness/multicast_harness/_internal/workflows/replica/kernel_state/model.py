@@ -215,3 +215,5 @@ class Suspect:
     line: int
     reset: Change
     repairs: Callable[[Sequence[Path]], Sequence[Change]] | None = field(default=None, compare=False)
+    rule: str = field(default="", compare=False)
+    """The chain and the text of a firewall rule, which are equal on all hosts that have the rule."""

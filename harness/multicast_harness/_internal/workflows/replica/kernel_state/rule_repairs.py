@@ -73,7 +73,7 @@ def repair_rule(culprit: Culprit, paths: Sequence[Path]) -> list[Change]:
     chain = [other for other in table if other.chain == rule.chain and other.is_rule]
     hooks = reaching_hooks(rule, table)
     versions = _VERSIONS.get(rule.family, {4, 6})
-    own = [path for path in paths if host in {path.sender, path.receiver} and path.source.version in versions]
+    own = [path for path in paths if path.source.version in versions]
     target = ChainAddress(_owning_tool(rule, table), *rule.place)
     changes: dict[tuple[str, ...], Change] = {}
     for kinds in _widening_traffic(rule, own) if target.has_safe_names else ():
@@ -173,6 +173,9 @@ def _openings(kind: _Traffic, hooks: set[str], host: str, paths: Sequence[Path])
     for opening, own in alike.items():
         sources = {str(path.source) for path in own if path.receiver == host}
         destinations = {str(path.destination) for path in own if path.sender == host}
+        if not sources and not destinations:  # The host is a hypervisor, which forwards the traffic.
+            ends = ({str(path.source) for path in own}, {str(path.destination) for path in own})
+            yield replace(opening, sources=tuple(sorted(ends[0])), destinations=tuple(sorted(ends[1])))
         # A chain in the forward hook, or one that only a verdict map refers to, can see both directions.
         if sources and (not hooks or hooks - _OUTBOUND_HOOKS):
             yield replace(opening, sources=tuple(sorted(sources)))

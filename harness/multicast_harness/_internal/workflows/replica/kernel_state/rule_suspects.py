@@ -86,6 +86,7 @@ def rule_suspects(host: HostState, peers: Sequence[HostState], members: Sequence
                 file=step.file,
                 line=rule.line,
                 reset=reset,
+                rule=" ".join((*rule.place, rule.bare)),
                 repairs=partial(repair_rule, culprit),
             )
             ranked.append(((rule.packets == 0, is_shared, not rule.packets, not rule.is_rule), suspect))

@@ -1,0 +1,90 @@
+"""Turn the settings whose reset heals a replica into the causes of a case."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from multicast_harness._internal.diagnostics.diagnosis.cause_types import (
+    Cause,
+    Evidence,
+    FaultSite,
+    KnownCause,
+    Level,
+)
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.experiments import ResetSetting
+from multicast_harness._internal.diagnostics.diagnosis.facts import Place
+from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
+from multicast_harness._internal.terminal import replace_unprintable
+from multicast_harness._internal.workflows.case.attribution import changed_sites
+from multicast_harness._internal.workflows.case.replica.fix_steps import remedy
+from multicast_harness._internal.workflows.replica.investigation import (
+    Investigation,
+)
+from multicast_harness._internal.workflows.replica.kernel_state.model import Suspect
+
+CAUSE_KEY = "replica-experiment"
+
+
+def found_causes(investigation: Investigation, *, is_reproduced: bool) -> Iterator[Cause]:
+    """Yield a cause for each setting. Settings that come from one shared file form a single cause."""
+    findings = investigation.findings
+    effect = f"disrupts {investigation.replica.application.name}"
+    if investigation.replica.queriers:  # The replica is healthy on switches that do not snoop.
+        effect += " by blocking IGMP or MLD"
+    repairs = dict(findings.corrections)
+    groups: dict[Suspect | str, list[Suspect]] = {}
+    for suspect in findings.causes:
+        lasting = repairs.get(suspect, suspect.reset).lasting
+        groups.setdefault(lasting.path if lasting and lasting.is_shared else suspect, []).append(suspect)
+    others = " and the other causes" if len(groups) > 1 else ""
+    outcome = "is healthy" if findings.heals else "loses fewer probes"
+    text = f"the replica fails with this setting, and {outcome} after resetting only it{others}"
+    for source, suspects in groups.items():
+        hosts = join_names(sorted({suspect.host for suspect in suspects}))
+        subject = f"the rule set from {source}" if isinstance(source, str) else source.text
+        kind = KnownCause(
+            key=CAUSE_KEY,
+            title=replace_unprintable(f"on {hosts}, {subject} {effect}"),
+            command="",
+            tells="",
+            remedy=remedy(suspects[0], repairs.get(suspects[0])),
+        )
+        yield Cause(
+            kind=kind,
+            score=Weight.PROVES if is_reproduced else Weight.FITS,
+            supports=(Evidence(text=text, facts=tuple(_settings(suspects)), weight=Weight.PROVES),),
+            against=(),
+            doubtful=not is_reproduced,
+            sites=tuple(dict.fromkeys(map(_site, suspects))),
+        )
+
+
+def _settings(suspects: Sequence[Suspect]) -> Iterator[ResetSetting]:
+    for suspect in suspects:
+        yield ResetSetting(
+            where=suspect.host,
+            at=Place(source=suspect.file, line=suspect.line or 1) if suspect.file else None,
+            text=replace_unprintable(suspect.text),
+            quote=replace_unprintable(suspect.quote),
+        )
+
+
+def _site(suspect: Suspect) -> FaultSite:
+    candidate = suspect.reset.on_switch
+    return (
+        FaultSite(host=suspect.host)
+        if candidate is None
+        else next(changed_sites(candidate), FaultSite(switch=suspect.host))
+    )
+
+
+def superseded(cause: Cause, *, has_switches: bool) -> Cause:
+    """Rank an inferred cause below the experiment, unless it concerns a part that a replica does not have."""
+    is_untested = not has_switches and any(site.switch for site in cause.sites)
+    if not cause.kind.fault or cause.key.startswith("pacemaker") or is_untested:
+        return cause
+    if cause.kind.level is Level.CAUSE:
+        return replace(cause, doubtful=True)
+    return replace(cause, explained_by=(CAUSE_KEY,))
