@@ -166,6 +166,7 @@ class ClusterRuns:
             restarts,
             self.why_built_in,
             bool(self.replica.queriers),
+            self.replica.is_busy,
         )
         if job not in self._keys:
             key = f"run{next(self._numbers)}"

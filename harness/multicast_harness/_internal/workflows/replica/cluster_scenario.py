@@ -27,6 +27,7 @@ _NEIGHBOUR_EXPIRY_S = 55
 _HEAD_START_S = 3
 _LOAD = {"messages": "0.5/s", "size": 8000}
 """A burst of full packets every two seconds. Few bursts are much faster to simulate than a steady stream."""
+_HEAVY_LOAD = {"messages": "2/s", "size": 64000}
 _FLUSH_NEIGHBOURS = command("ip", "neighbour", "flush", "all")
 
 
@@ -138,7 +139,8 @@ class ClusterScenario:
         starts = dict.fromkeys(onset.late, duration(self.fault_s + 1))
         if onset.first_sender:
             starts = {node: duration(_HEAD_START_S) for node in nodes if node != onset.first_sender}
-        return traffic | _LOAD | ({"starts": starts} if starts else {})
+        load = _HEAVY_LOAD if self._replica.is_busy else _LOAD
+        return traffic | load | ({"starts": starts} if starts else {})
 
     def _fault_steps(self, states: LinuxStates) -> Iterator[Section]:
         onset = self.onset

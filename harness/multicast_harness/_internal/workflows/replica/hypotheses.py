@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any
 
+from multicast_harness._internal.analysis.verdicts.phrases import listed
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import Delivery, Direction
 from multicast_harness._internal.site.linux_commands import command
 from multicast_harness._internal.workflows.health.symptom import Symptom
@@ -16,6 +17,7 @@ from multicast_harness._internal.workflows.replica.site_replica import SiteRepli
 
 FOREIGN = "foreign-device"
 _MAX_PLACES = 2
+_FAST_ARP = ("base_reachable_time_ms=500", "delay_first_probe_time=0", "interval_probe_time_ms=1000")
 
 
 class Kind(StrEnum):
@@ -68,6 +70,8 @@ class Hypothesis:
             return False
         if self.kind is Kind.PAUSED_NODE:
             return True
+        if observed.is_only_stalled and (Delivery.NONE in self.delivery or self.kind is Kind.FOREIGN_DEVICE):
+            return False
         if self.kind is Kind.FOREIGN_DEVICE:  # It takes only packets that are sent to the node.
             sent = (seen for each, seen in observed.directions.items() if each.sender in self.hosts)
             return Delivery.NONE not in sent
@@ -132,8 +136,8 @@ def _places(
         singled_out = []
     if len(tied) > 2 and not singled_out:  # No node stands out, so the fault can be in a shared device.
         yield tuple(nodes), affected
-        tied = tied[:1]
-    elif not singled_out and any(ranked[0] not in pair for pair in pairs):
+        return
+    if not singled_out and any(ranked[0] not in pair for pair in pairs):
         apart = {name for pair in pairs if ranked[0] in pair for name in pair} - {ranked[0]}
         yield tuple(name for name in nodes if name not in apart), affected
     yield from (((name,), affected) for name in (singled_out or tied)[:_MAX_PLACES])
@@ -148,7 +152,7 @@ class _Place:
         self._links = links
         cables = (cable for host in hosts for link in links for cable in replica.network.cables(host, link))
         self._cables = list(dict.fromkeys(cables))
-        self._names = " and ".join(hosts)
+        self._names = listed(hosts)
 
     def hypotheses(self, duration_s: float) -> Iterator[Hypothesis]:
         """Yield the general set of faults. Faults of single devices are omitted for a group of nodes."""
@@ -174,7 +178,7 @@ class _Place:
         text = f"the path of {names} is limited to a low rate"
         yield self._impair(Kind.RATE_LIMIT, text, (every, every), rate="16kbit/s", queue=3000)
         if len(self._hosts) == 1:
-            yield from self._foreign_device(duration_s)
+            yield from self._foreign_device()
             yield self._paused(duration_s)
 
     def _impair(
@@ -192,24 +196,27 @@ class _Place:
         removal = tuple({"repair": near} for near, _ in self._cables)
         return self._hypothesis(kind, text, delivery=delivery, steps=tuple(steps), removal=removal)
 
-    def _foreign_device(self, duration_s: float) -> Iterator[Hypothesis]:
-        """Yield a device that has a node's address, and announces it again and again."""
-        host, link = self._hosts[0], self._links[0]
-        address = self._replica.application.addresses[host].get(link)
+    def _foreign_device(self) -> Iterator[Hypothesis]:
+        """Yield a device that has a node's address, and keeps sending ARP requests to the other nodes."""
+        host, link, addresses = self._hosts[0], self._links[0], self._replica.application.addresses
+        address = addresses[host].get(link)
         if address is None or address.version != 4:
             return
-        commands = (
-            command("sysctl", "-w", "net.ipv4.conf.eth0.arp_notify=1"),
+        commands = [
+            command("sysctl", "-w", *(f"net.ipv4.neigh.eth0.{timer}" for timer in _FAST_ARP)),
             command("ip", "address", "add", f"{address}/24", "dev", "eth0"),
             command("ip", "link", "set", "dev", "eth0", "up"),
-        )
+        ]
+        peers = (known[link] for name, known in addresses.items() if name != host and link in known)
+        # The kernel keeps a managed entry resolved, although the device sends no other traffic.
+        requests = [command("ip", "neighbour", "add", peer, "dev", "eth0", "managed") for peer in peers]
         nic = self._replica.network.attachment_point(link) | {"port": "down"}
         node = {"nics": {"eth0": nic}, "linux": {"managed": False, "commands": format_commands(commands)}}
-        flap = {"link": FOREIGN, "down": "100ms", "up": "1900ms", "times": int(duration_s / 2) - 1}
+        announce = {"linux": {"node": FOREIGN, "commands": format_commands(requests)}}
         yield self._hypothesis(
             Kind.FOREIGN_DEVICE,
             f"another device uses the address {address} of {host}",
-            steps=((0.0, {"link_up": FOREIGN}), (1.0, {"flap": flap})),
+            steps=((0.0, {"link_up": FOREIGN}), (1.0, announce)),
             removal=({"link_down": FOREIGN},),
             nodes={FOREIGN: node},
         )

@@ -151,7 +151,7 @@ class _Investigator:
         self.result: Investigation | None = None
 
     def run(self) -> None:
-        """Try the imported switches, then stand-ins that snoop, and finally the hypotheses."""
+        """Try the imported switches, then stand-ins that snoop, a heavy load, and finally the hypotheses."""
         self._on_progress("restoring the hosts in a replica")
         try:
             result = self._restore(has_switches=True)
@@ -176,6 +176,8 @@ class _Investigator:
             self._experiment(result)
         if not result.findings.is_faulty:
             self._try_snooping(result)
+        if not result.findings.is_faulty and self._question.observed is not None:
+            self._try_load(result)
         daemon = result.daemon
         if isinstance(daemon, Corosync) and not result.findings.daemon_fails and self._has_symptom(daemon):
             result.injections.resets = tuple((each.host, each.reset) for each in result.findings.culprits)
@@ -235,6 +237,17 @@ class _Investigator:
             self._experiment(result)
         else:
             replica.queriers = {}
+
+    def _try_load(self, result: Investigation) -> None:
+        """Repeat the experiments if a rate limit drops bursts. Keep the result if the cluster fails too."""
+        if not isinstance(result.daemon, Corosync):
+            return
+        findings, fault = result.findings, result.daemon.fault
+        result.replica.is_busy = True
+        if result.trials.lost((), result.replica.application.paths):
+            self._experiment(result)
+        if not result.findings.daemon_fails:
+            result.replica.is_busy, result.findings, result.daemon.fault = False, findings, fault
 
     def _has_symptom(self, daemon: Corosync) -> bool:
         observed = daemon.runs.observed

@@ -53,6 +53,8 @@ class SiteReplica:
     suspects: Sequence[Suspect] = ()
     queriers: Mapping[int, Address] = field(default_factory=dict)
     """The stand-in switches that snoop, with their querier addresses."""
+    is_busy: bool = False
+    """Whether the probes and the cluster send enough packets to exceed a low rate limit."""
     _plans: dict[object, Plan] = field(default_factory=dict)
 
     @property
@@ -123,6 +125,8 @@ class SiteReplica:
 
     def _stand_ins(self) -> Iterator[str]:
         application, network = self.application, self.network
+        if self.is_busy:
+            yield "the cluster is assumed to be busy; the replica is healthy under a light load"
         if self.queriers:
             yield "the real switches are assumed to snoop, with a querier; the replica is healthy otherwise"
         elif network.imported is None:

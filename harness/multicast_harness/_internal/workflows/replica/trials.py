@@ -32,6 +32,7 @@ _RECOVERY_S = 50.0
 """The time after which the kernel has revalidated a wrong neighbour entry that a fault left behind."""
 _UNSOLICITED_REPORTS_S = 1.2
 """The time after a join in which a host repeats its report without a query."""
+_BUSY_BURST = 10
 _MAX_RESTORE_ROUNDS = 12
 
 
@@ -145,6 +146,7 @@ class Trials:
             frozenset(names),
             None if paths is None else tuple(paths),
             bool(self.replica.queriers),
+            self.replica.is_busy,
             first,
         )
         if (start, repr(stages)) not in self._results:
@@ -156,6 +158,7 @@ class Trials:
                 stages=tuple(stages),
                 paths=probed,
                 first_sender=first,
+                burst=_BUSY_BURST if self.replica.is_busy else 1,
                 daemon=self.keepalived if paths is None else None,
                 warm_up_s=expiry_s and expiry_s + _UNSOLICITED_REPORTS_S,
             )

@@ -44,7 +44,7 @@ def run_trial(trial: Trial, loop: Loop) -> list[Observation]:
         namespaces = devices.namespaces()
         observer: Probes | Daemons
         if trial.daemon is None:
-            observer = Probes(trial.paths, namespaces, loop, trial.warm_up_s)
+            observer = Probes(trial.paths, namespaces, loop, trial.warm_up_s, trial.burst)
         else:
             files = {host.name: host.files for host in trial.hosts}
             observer = Daemons(trial.daemon, files, namespaces, loop)

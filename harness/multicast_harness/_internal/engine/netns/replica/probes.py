@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import socket
 import struct
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from functools import partial
@@ -28,14 +29,20 @@ class Probes:
     """Probes a set of paths. A path whose socket cannot be opened, for lack of an address, is lost."""
 
     def __init__(
-        self, paths: Sequence[Path], namespaces: Mapping[str, int], loop: Loop, warm_up_s: float
+        self,
+        paths: Sequence[Path],
+        namespaces: Mapping[str, int],
+        loop: Loop,
+        warm_up_s: float,
+        burst: int = 1,
     ) -> None:
         self._warm_up_s = warm_up_s
         self._paths = paths
+        self._burst = burst
         self._namespaces = namespaces
         self._loop = loop
         self._sockets: dict[tuple[str, _Address, int, int], socket.socket] = {}
-        self._arrived: set[tuple[int, int]] = set()
+        self._arrived: Counter[tuple[int, int]] = Counter()
         self._round = 0
         self.lost = frozenset(paths)
         """The paths that did not work during the last observation."""
@@ -69,7 +76,7 @@ class Probes:
     def _works(self, index: int) -> bool:
         """Return whether enough consecutive probes have arrived on a path."""
         return any(
-            all((index, last - age) in self._arrived for age in range(_NEEDED))
+            all(self._arrived[index, last - age] >= self._burst for age in range(_NEEDED))
             for last in range(_NEEDED, self._round + 1)
         )
 
@@ -133,11 +140,14 @@ class Probes:
         if path.protocol == socket.IPPROTO_TCP:
             with suppress(OSError):  # not connected
                 sender.getpeername()
-                self._arrived.add((index, self._round))
+                self._arrived[index, self._round] = self._burst
             return
         payload = _PAYLOAD.pack(_MARKER, index, self._round).rjust(path.size, b"\0")
         with suppress(OSError):  # a missing route or a firewall rule is loss, like any other
-            sender.sendto(payload, (str(path.destination), path.port))
+            for _ in range(self._burst):
+                sender.sendto(payload, (str(path.destination), path.port))
+        if self._burst > 1:  # The bursts of all senders together would overflow a receive buffer.
+            self._loop.poll()
 
     def _receive(self, host: str, sock: socket.socket) -> None:
         with suppress(OSError):
@@ -149,7 +159,7 @@ class Probes:
                 # Cluster transports discard packets whose source address has been translated.
                 path = self._paths[index]
                 if path.receiver == host and ip_address(source.partition("%")[0]) == path.source:
-                    self._arrived.add((index, number))
+                    self._arrived[index, number] += 1
 
 
 def _join(sock: socket.socket, group: _Address, local: _Address, interface: int) -> None:

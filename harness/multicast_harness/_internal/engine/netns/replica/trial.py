@@ -62,4 +62,6 @@ class Trial:
     paths: tuple[Path, ...] = ()
     daemon: KeepalivedCheck | None = None
     warm_up_s: float = 0.0
+    burst: int = 1
+    """The number of probes in each round, all of which must arrive."""
     first_sender: str = ""
