@@ -16,6 +16,7 @@ from multicast_harness._internal.diagnostics.diagnosis.incidents.current_state i
     is_whole_now,
     latest_status,
     paused_nodes,
+    starved_nodes,
 )
 from multicast_harness._internal.diagnostics.diagnosis.incidents.types import Timeline
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import stopped_hosts
@@ -57,6 +58,7 @@ def observe(index: FactIndex) -> Symptom:
         is_stalled=is_stalled_now(timeline, index.facts),
         directions=index.derived(link_directions),
         receive_errors=damaged_frames(index),
+        starved=starved_nodes(timeline, index.traffic),
         paused=paused_nodes(timeline, index.facts, index.traffic),
     )
     if symptom.has_cluster_fault:

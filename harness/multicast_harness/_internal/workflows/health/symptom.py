@@ -65,6 +65,8 @@ class Symptom:
     """The adapters of each node that count a significant number of damaged frames."""
     lacks_device: bool = False
     """Whether all nodes are members, but at least one lacks the vote of the quorum device."""
+    starved: tuple[str, ...] = ()
+    """The nodes that failed to receive a message during the current incident."""
     paused: tuple[str, ...] = ()
     """The nodes on which corosync was not scheduled during the current incident."""
 
@@ -77,6 +79,28 @@ class Symptom:
     def is_faulty(self) -> bool:
         """Whether the cluster has a fault or a probe lost multicast."""
         return self.has_cluster_fault or not all(self.probes.values())
+
+    @property
+    def is_unsettled(self) -> bool:
+        """Whether the ring is stalled and the nodes disagree, so that their views depend on the instant."""
+        return self.is_stalled and (self.is_past or self.agreed_views != self.views)
+
+    @property
+    def agreed_views(self) -> dict[str, View]:
+        """The views that no other view contradicts."""
+        known = {
+            node: view.members or frozenset({node})
+            for node, view in self.views.items()
+            if view.members or view.count == 1
+        }
+
+        def is_contradicted(node: str) -> bool:
+            overlapping = (members for members in known.values() if not members.isdisjoint(known[node]))
+            return any(members != known[node] for members in overlapping)
+
+        return {
+            node: view for node, view in self.views.items() if node not in known or not is_contradicted(node)
+        }
 
     @property
     def is_only_stalled(self) -> bool:

@@ -206,7 +206,9 @@ class ClusterRuns:
             # An idle ring does not notice the loss of multicast, but the replica is under load.
             differences = differences or ("that the cluster still works",)
             is_compatible = any(path.destination.is_multicast for path in self.lost)
-        elif observed is not None and scenario.onset.injection is None and not observed.lacks_device:
+        elif observed is not None and scenario.onset.injection is not None:
+            is_compatible |= observed.is_unsettled and health.symptom.is_stalled
+        elif observed is not None and not observed.lacks_device:
             is_compatible |= can_explain(observed, health.symptom, application, self.lost)
         return FaultRun(
             scenario=scenario,

@@ -27,7 +27,7 @@ _NEIGHBOUR_EXPIRY_S = 55
 _HEAD_START_S = 3
 _LOAD = {"messages": "0.5/s", "size": 8000}
 """A burst of full packets every two seconds. Few bursts are much faster to simulate than a steady stream."""
-_HEAVY_LOAD = {"messages": "2/s", "size": 64000}
+_HEAVY_LOAD = {"messages": "1/s", "size": 64000}
 _FLUSH_NEIGHBOURS = command("ip", "neighbour", "flush", "all")
 
 

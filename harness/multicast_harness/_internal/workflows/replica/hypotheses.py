@@ -109,38 +109,50 @@ def list_hypotheses(
 def _places(
     replica: SiteReplica, observed: Symptom, hinted: Sequence[str]
 ) -> Iterator[tuple[tuple[str, ...], tuple[int, ...]]]:
-    """Yield the nodes and links that the most failures have in common, or else those that rules point to."""
+    """Yield the nodes and links that the most failures have in common, or else those that hints point to."""
     application = replica.application
     nodes = [name for name in application.daemon_hosts if name not in observed.stopped]
-    all_links = tuple(sorted({path.link for path in application.paths if path.link >= 0}))
-    pairs = {frozenset((each.node, each.peer)) for down in observed.links.values() for each in down}
-    links = {each.link for down in observed.links.values() for each in down}
-    for direction, delivery in observed.directions.items():
-        if delivery is not Delivery.ALL:
-            pairs.add(frozenset(direction[1:]))
-            links.add(direction.link)
-    separated: set[frozenset[str]] = set()
-    for node, view in observed.views.items():
-        members = view.members or ({node} if view.count == 1 else nodes)
-        separated |= {frozenset((node, peer)) for peer in nodes if peer not in members and peer != node}
-    counts = Counter(name for pair in (*pairs, *separated) for name in pair)
-    pairs = pairs or separated
-    hints = (*observed.paused, *observed.receive_errors, *hinted)
-    ranked = sorted(nodes, key=lambda name: (-counts[name], name not in hints))
-    affected = tuple(sorted(links.intersection(all_links))) or all_links
-    tied = [name for name in ranked if counts[name] == counts[ranked[0]]]
-    singled_out = [name for name in nodes if name in observed.paused] or [
-        name for name in tied if name in hints
-    ]
-    if len(singled_out) == len(nodes):
-        singled_out = []
-    if len(tied) > 2 and not singled_out:  # No node stands out, so the fault can be in a shared device.
-        yield tuple(nodes), affected
+    failed = list(_failed_links(observed))
+    all_links = {path.link for path in application.paths if path.link >= 0}
+    links = tuple(sorted(all_links.intersection(link for link, _ in failed) or all_links))
+    pairs = [*{pair for _, pair in failed}, *_separated(observed, nodes)]
+    counts = Counter(name for pair in pairs for name in pair)
+    tied = [name for name in nodes if counts[name] == max(counts[other] for other in nodes)]
+    # If all nodes but one fail to receive, the messages of that node are lost.
+    odd = observed.starved if len(observed.starved) == 1 else set(nodes).difference(observed.starved)
+    chosen = [name for name in nodes if name in observed.paused]
+    for hints in (observed.receive_errors, hinted, odd if len(odd) == 1 else ()):
+        if not chosen and 0 < len(named := [name for name in tied if name in hints]) < len(tied):
+            chosen = named
+    if not chosen and len(tied) > _MAX_PLACES:  # No node stands out, so the fault can be anywhere.
+        yield tuple(nodes), links
         return
-    if not singled_out and any(ranked[0] not in pair for pair in pairs):
-        apart = {name for pair in pairs if ranked[0] in pair for name in pair} - {ranked[0]}
-        yield tuple(name for name in nodes if name not in apart), affected
-    yield from (((name,), affected) for name in (singled_out or tied)[:_MAX_PLACES])
+    if not chosen and any(tied[0] not in pair for pair in pairs):  # The fault separates two groups.
+        apart = {name for pair in pairs if tied[0] in pair for name in pair} - {tied[0]}
+        if len(group := tuple(name for name in nodes if name not in apart)) > 1:
+            yield group, links
+    yield from (((name,), links) for name in (chosen or tied)[:_MAX_PLACES])
+
+
+def _failed_links(observed: Symptom) -> Iterator[tuple[int, frozenset[str]]]:
+    for down in observed.links.values():
+        yield from ((each.link, frozenset((each.node, each.peer))) for each in down)
+    for (link, *ends), delivery in observed.directions.items():
+        if delivery is not Delivery.ALL:
+            yield link, frozenset(ends)
+
+
+def _separated(observed: Symptom, nodes: Sequence[str]) -> set[frozenset[str]]:
+    """Return the pairs of nodes in different memberships.
+
+    While a ring re-forms, any node can be alone for a moment. That counts only if no node contradicts it.
+    """
+    pairs = set()
+    for node, view in observed.views.items():
+        is_alone = view.count == 1 and (not observed.is_unsettled or node in observed.agreed_views)
+        members = {node} if is_alone else view.members if (view.count or 0) > 1 else None
+        pairs |= {frozenset((node, peer)) for peer in nodes if members and peer not in members}
+    return pairs
 
 
 class _Place:
@@ -152,7 +164,7 @@ class _Place:
         self._links = links
         cables = (cable for host in hosts for link in links for cable in replica.network.cables(host, link))
         self._cables = list(dict.fromkeys(cables))
-        self._names = listed(hosts)
+        self._names = "some or all nodes" if hosts == replica.application.daemon_hosts else listed(hosts)
 
     def hypotheses(self, duration_s: float) -> Iterator[Hypothesis]:
         """Yield the general set of faults. Faults of single devices are omitted for a group of nodes."""
@@ -168,10 +180,10 @@ class _Place:
             yield self._impair(Kind.ONE_WAY_LOSS, text, (none, every), loss="100%")
             text = f"{names} sends, but the packets for it are lost"
             yield self._impair(Kind.ONE_WAY_LOSS, text, (every, none), loss="100%")
-        text = f"the link of {names} has a carrier, but loses all packets"
+        text = f"the path of {names} has a carrier, but loses all packets"
         yield self._impair(Kind.TOTAL_LOSS, text, (none, none), loss="100%")
         for delivery in ((some, some), (some, every), (every, some)):
-            text = f"the link of {names} loses packets at random"
+            text = f"the path of {names} loses packets at random"
             yield self._impair(Kind.RANDOM_LOSS, text, delivery, loss="50%")
         text = f"the path of {names} drops large packets"
         yield self._impair(Kind.SIZE_LIMIT, text, (every, every), loss="100%", larger_than=500)

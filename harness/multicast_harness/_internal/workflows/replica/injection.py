@@ -14,7 +14,10 @@ from multicast_harness._internal.workflows.replica.trial_lab import StalledError
 
 @dataclass(slots=True, kw_only=True)
 class Injections:
-    """The results so far. ``matches`` starts with the most likely fault, which ``removal`` removes again."""
+    """The results so far. ``matches`` starts with the most likely fault, which ``removal`` removes again.
+
+    Faults that differ from the evidence only in transient memberships count if no fault matches exactly.
+    """
 
     resets: tuple[HostChange, ...] = ()
     """The changes that keep latent settings from disturbing the runs."""
@@ -34,6 +37,7 @@ class Injections:
         duration_s = injection_duration_s(runs.replica)
         hypotheses = list_hypotheses(runs.replica, runs.observed, suspected, hinted, duration_s)
         runs.start([Onset(injection=hypothesis, permanent=self.resets) for hypothesis in hypotheses])
+        found: list[tuple[Hypothesis, FaultRun]] = []
         for number, hypothesis in enumerate(hypotheses, 1):
             on_progress(f"testing hypothesis {number} of {len(hypotheses)}: {hypothesis.text}")
             try:
@@ -41,8 +45,9 @@ class Injections:
             except StalledError:
                 continue  # A hypothesis that cannot be run is not listed as tried.
             self.tried.append(hypothesis)
-            if not run.is_healthy and not run.differences:
-                self.matches.append((hypothesis, run))
+            if not run.is_healthy and run.is_compatible:
+                found.append((hypothesis, run))
+                self.matches = [match for match in found if not match[1].differences] or found
         if self.matches:
             on_progress("removing the injected fault")
             self.removal = runs.run_fix(self.matches[0][1].scenario.onset, (), restarts=False)

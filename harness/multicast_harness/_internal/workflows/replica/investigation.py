@@ -250,9 +250,5 @@ class _Investigator:
             result.replica.is_busy, result.findings, result.daemon.fault = False, findings, fault
 
     def _has_symptom(self, daemon: Corosync) -> bool:
-        observed = daemon.runs.observed
-        return (
-            observed is not None
-            and not observed.is_past
-            and (observed.has_cluster_fault or observed.is_stalled)
-        )
+        observed = daemon.runs.observed or Symptom()
+        return observed.is_stalled or (observed.has_cluster_fault and not observed.is_past)

@@ -55,6 +55,7 @@ def in_replica(observed: Symptom, application: Application) -> Symptom:
         links={node: down for node, down in links.items() if node in hosts},
         directions=directions,
         stopped=tuple(node for node in map(rename, observed.stopped) if node in hosts),
+        starved=tuple(map(rename, observed.starved)),
         paused=tuple(map(rename, observed.paused)),
     )
 

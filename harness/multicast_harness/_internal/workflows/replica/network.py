@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from copy import deepcopy
-from ipaddress import IPv6Address
+from ipaddress import IPv6Address, ip_network
 from typing import Any
 
 from multicast_harness._internal.engine.netns.replica.paths import Path
 from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.scenario.sections.network import Network
 from multicast_harness._internal.scenario.values import LARGEST_MTU
 from multicast_harness._internal.workflows.replica.application import Application
 from multicast_harness._internal.workflows.replica.imported_switches import Attachment, ImportedSwitches
@@ -20,6 +21,7 @@ from multicast_harness._internal.workflows.replica.segments import Port, find_se
 STAND_IN_MEMBERSHIP_S = 5
 _STAND_IN_TIMERS = {"query_interval": "2s", "startup_interval": "2s", "max_response": "1s"}
 _MLD_QUERIER = IPv6Address("fe80::1")
+_DEFAULT_SUBNET = Network.model_fields["subnet"].default
 _Section = dict[str, Any]
 
 
@@ -59,7 +61,7 @@ class ReplicaNetwork:
             switch = section["switches"][_stand_in_name(segment)]
             switch |= {"snooping": True, "membership_interval": f"{STAND_IN_MEMBERSHIP_S}s"}
             if address.version == 6:
-                switch["mld"] = {"querier": _STAND_IN_TIMERS}
+                switch |= {"querier": dict(_STAND_IN_TIMERS), "mld": {"querier": {"address": str(address)}}}
             else:
                 switch["querier"] = _STAND_IN_TIMERS | {"address": str(address)}
         return {key: value for key, value in section.items() if value}
@@ -168,14 +170,18 @@ class ReplicaNetwork:
             chosen = next(free, f"unused{max(link, 0)}")
             if chosen not in nics:
                 nics[chosen] = self._on_stand_in(self.segments.of_link.get(link, 1))
-            # The commands of the host assign the address, so this prefix length has no effect.
-            nics[chosen] |= (
-                {"address": f"{address}/24"} if address.version == 4 else {"address6": str(address)}
-            )
+            nics[chosen] |= self._address_setting(address)
             self._endpoints[name, link] = chosen
         for name, known in self._application.addresses.items():
             if known:  # A node's name refers to its first interface.
                 self._nics[name] = {self._endpoints[name, min(known)]: {}} | self._nics[name]
+
+    def _address_setting(self, address: Address) -> _Section:
+        """Name an address. The commands of the host assign it, so the prefix length has no effect."""
+        if address.version == 6:
+            return {"address6": str(address)}
+        is_inside = address in ip_network(self._section.get("subnet", _DEFAULT_SUBNET))
+        return {"address": str(address) if is_inside else f"{address}/24"}
 
     def _addresses(self) -> Iterator[tuple[str, int, Address]]:
         for name, known in self._application.addresses.items():

@@ -61,8 +61,11 @@ def _suspect(candidate: CandidateChange, switch: Mapping[str, Any], places: Sequ
     owners = dict.fromkeys(
         f"{_TABLES[table]}{place[4]}" for place in places if table in _TABLES and place[4:]
     )
+    if isinstance(section, dict) and not path and switch.get("ports", {}).keys() >= section.keys():
+        owners = dict.fromkeys(section)  # The switch has this setting for some of its ports.
+        line = switch["ports"][next(iter(section))].get("lines", {}).get("port", line)
     names, setting = ", ".join(owners), key.replace("_", " ")
-    if path == [table] and owners:
+    if path == [table] and table in _TABLES:
         text = names if section else f"the missing {names}"
     else:
         value = {True: "on", False: "off"}.get(section) if isinstance(section, bool) else section

@@ -160,6 +160,13 @@ def paused_nodes(timeline: Timeline, facts: Sequence[Fact], traffic: Traffic) ->
     return tuple(sorted({traffic.name_of(node) for node in nodes if node}))
 
 
+def starved_nodes(timeline: Timeline, traffic: Traffic) -> tuple[str, ...]:
+    """Return the nodes that gave up waiting for a message in the current incidents."""
+    events = (event for incident in timeline.current for event in incident.events)
+    nodes = {event.where for event in events if event.kind is EventKind.RECEIVE_FAILED and event.where}
+    return tuple(sorted(map(traffic.name_of, nodes)))
+
+
 def status_time(timeline: Timeline, views: Sequence[ClusterSeen]) -> float:
     """Return the time of the latest status on the clock of the timeline, or 0 if it is unknown."""
     local_s = max((view.local_time_s or 0 for view in views), default=0)

@@ -62,9 +62,15 @@ def compare(investigation: Investigation) -> tuple[ReplicaStatus, str]:
     """Return the status of a finished investigation, and the sentences that explain it."""
     findings, run = investigation.findings, investigation.fault
     if investigation.injections.matches:
+        differences = " and in ".join(investigation.injections.matches[0][1].differences)
         return ReplicaStatus.INJECTED, (
-            "The restored state does not explain the fault, but an injected fault reproduces the evidence. "
-            "That fault was not found in the input, so it is a hypothesis."
+            "The restored state does not explain the fault, but an injected fault reproduces the evidence"
+            + (
+                f", except for a difference in {differences} while the ring re-forms. "
+                if differences
+                else ". "
+            )
+            + "That fault was not found in the input, so it is a hypothesis."
         )
     if not findings.is_faulty:
         tried = len(investigation.injections.tried)

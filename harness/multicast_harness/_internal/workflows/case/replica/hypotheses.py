@@ -28,7 +28,15 @@ _SUSPECTED = {
     Kind.MULTICAST_LOSS: ("snooping-without-querier", "all-multicast-filtered", "node-deaf", "node-mute"),
 }
 """The causes of the diagnosis rules that each kind of injected fault imitates."""
+_RESTORED_CAUSES = (
+    "no-route",
+    "host-firewall-",
+    "host-ignores",
+    "bridge-port-blocked",
+    "bridged-forward-drop",
+)
 _CAPTURE = "tcpdump -ni {adapter} udp port {port}"
+_PROBE = "mcast probe {nodes}"
 _CABLE = "check the transceiver, the cable and the switch port of {place}"
 _ADVICE = {
     Kind.ONE_WAY_LOSS: (_CAPTURE, "only one end receives the other's packets", _CABLE),
@@ -40,7 +48,7 @@ _ADVICE = {
         "raise the MTU of the switch ports and tunnels on the path of {place}",
     ),
     Kind.MULTICAST_LOSS: (
-        "mcast probe {nodes}",
+        _PROBE,
         "unicast arrives and multicast does not",
         "check the snooping, the querier and the multicast filters on the path of {place}",
     ),
@@ -66,6 +74,12 @@ _ADVICE = {
 def suspected_kinds(causes: Iterable[Cause]) -> list[Kind]:
     """Return the kinds of fault that imitate some causes, in the order of the causes."""
     return [kind for cause in causes for kind, keys in _SUSPECTED.items() if cause.key in keys]
+
+
+def is_refuted(cause: Cause, investigation: Investigation) -> bool:
+    """Return whether a cause is in host state with which the real daemon was healthy in the replica."""
+    is_tested = investigation.runs_real_daemon and not investigation.omissions
+    return is_tested and cause.key.startswith(_RESTORED_CAUSES)
 
 
 def list_matches(investigation: Investigation) -> Iterator[ReplicaHypothesis]:
@@ -106,8 +120,12 @@ def hypothesis_cause(investigation: Investigation) -> Cause:
     )
 
 
+def _is_located(hypothesis: Hypothesis, replica: SiteReplica) -> bool:
+    return hypothesis.hosts != replica.application.daemon_hosts
+
+
 def _sites(hypothesis: Hypothesis, replica: SiteReplica) -> Iterator[FaultSite]:
-    for host in hypothesis.hosts:
+    for host in hypothesis.hosts if _is_located(hypothesis, replica) else ():
         if hypothesis.kind is Kind.PAUSED_NODE:
             yield FaultSite(host=host)
             continue
@@ -126,11 +144,13 @@ def _advice(hypothesis: Hypothesis, replica: SiteReplica) -> tuple[str, str, str
         "address": path.source,
         "peer": path.receiver_address,
         "port": path.port,
-        "adapter": sites[0].interface,
+        "adapter": replica.network.endpoint(host, link),
         "nodes": " ".join(application.addresses),
-        "place": "; ".join(map(str, sites)) if len(hypothesis.hosts) == 1 else "these nodes",
+        "place": "; ".join(map(str, sites)) or "the nodes",
     }
     command, result, remedy = (
         replace_unprintable(text.format(**values)) for text in _ADVICE[hypothesis.kind]
     )
+    if not sites and hypothesis.kind is not Kind.MULTICAST_LOSS:
+        result += "; repeat the command between all nodes to locate the fault"
     return command, result, remedy

@@ -36,6 +36,7 @@ from multicast_harness._internal.workflows.case.replica.fix import replica_fix
 from multicast_harness._internal.workflows.case.replica.hypotheses import (
     HYPOTHESIS_KEY,
     hypothesis_cause,
+    is_refuted,
     list_matches,
     suspected_kinds,
 )
@@ -101,9 +102,7 @@ class Replication:
         causes on the hosts are no longer probable.
         """
         if self.investigation is not None and self.investigation.injections.matches:
-            found = [cause for cause in reading.assessment.faults if cause.kind.level is Level.CAUSE]
-            others = (cause for cause in reading.causes if cause not in found)
-            return _with_ranking(reading, (*found, hypothesis_cause(self.investigation), *others))
+            return _with_hypothesis(reading, self.investigation)
         if self.investigation is None or not self.investigation.findings.causes:
             return reading
         is_reproduced = self.report.status in _MATCHING
@@ -126,6 +125,19 @@ class Replication:
             return None
         others = (cause for cause in reading.assessment.faults if cause.key != CAUSE_KEY)
         return replica_fix(self.investigation, others, is_conclusive=self.is_conclusive)
+
+
+def _with_hypothesis(reading: Reading, investigation: Investigation) -> Reading:
+    """Rank the best hypothesis below the probable causes that the replica has not refuted."""
+    causes = [
+        replace(cause, doubtful=True) if is_refuted(cause, investigation) else cause
+        for cause in reading.causes
+    ]
+    found = [
+        cause for cause in reading.assessment.faults if cause.kind.level is Level.CAUSE and cause in causes
+    ]
+    others = (cause for cause in causes if cause not in found)
+    return _with_ranking(reading, (*found, hypothesis_cause(investigation), *others))
 
 
 def _with_ranking(reading: Reading, causes: tuple[Cause, ...]) -> Reading:

@@ -33,6 +33,8 @@ from multicast_harness._internal.workflows.trial import duration
 _BULK = "# The remainder is the recorded state of the hosts, and the differences from the real site."
 _BULK_KEYS = ("assumptions", "linux_states")
 _MARGIN_S = 5
+_MIN_PAUSE = "6s"
+"""The shortest pause that a run can measure at the replica's message rate."""
 
 
 def replica_scenario_text(investigation: Investigation, report: CaseReport) -> str:
@@ -98,7 +100,7 @@ def _symptoms(run: FaultRun) -> Iterator[Section]:
     if symptom.is_stalled and not any(view.is_degraded(symptom.size) for view in symptom.views.values()):
         since = at_end | {"since": duration(scenario.effect_s)}
         yield since | {"new_rings": {"at_least": 1}}
-        yield since | {"longest_pause": {"at_least": "3s"}}
+        yield since | {"longest_pause": {"at_least": _MIN_PAUSE}}
 
 
 def _passing(
