@@ -6,14 +6,17 @@ import subprocess
 import sys
 import tempfile
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from multicast_harness import diagnose_case
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.engine.netns.hosts.commands import find_tool
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.errors import ExitCode, HarnessError
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.workflows.case.run import CaseInterrupt
+from multicast_harness._internal.workflows.replica.budget import Budget, OutOfTimeError
 
 pytestmark = [
     pytest.mark.lab,
@@ -24,6 +27,11 @@ pytestmark = [
         reason="corosync is not installed; fix: apt-get install corosync nftables",
     ),
 ]
+PORTS = "".join(
+    f"interface GigabitEthernet1/0/{n}\n description n{n} e0\n switchport access vlan 20\n switchport mode access\n"
+    for n in (1, 2, 3)
+)
+SWITCH = f"version 15.2\nhostname sw1\n!\nvlan 20\n!\n{PORTS} shutdown\n!\nend\n"
 FLOW = "239.1.2.3:5004,from=n1,to=n3"
 
 
@@ -81,7 +89,12 @@ def test_routing_rule_is_found_fixed_and_written_as_a_scenario(archives, tmp_pat
     assert (fix["verified"], fix["tested_in"]) == (True, "replica")
     assert fix["steps"][0]["commands"] == ["ip rule del priority 7 from all to 10.0.0.0/30 blackhole"]
     assert not any("undo" in note for note in fix["notes"])
-    assert "ip rule add priority 7" in scenario.read_text()
+    main, _, bulk = scenario.read_text().partition("\nassumptions:")
+    assert len(main.splitlines()) < 100
+    assert all(text in main for text in ("ip rule add priority 7", "restart_corosync: n3"))
+    assert "ip route add blackhole 192.0.2.0/24" in bulk
+    fault, fixed = build_all(scenario)
+    assert (len(fault.expectations), len(fixed.expectations)) == (2, 2)
 
 
 def test_host_that_answers_no_arp_request_is_found_although_it_works_at_first(archives):
@@ -89,15 +102,46 @@ def test_host_that_answers_no_arp_request_is_found_although_it_works_at_first(ar
     assert [(cause.host, cause.state_class) for cause in report.replica.causes] == [("n3", "sysctl")]
 
 
-def test_healthy_replica_directs_the_user_to_the_switches(archives):
+def test_fault_outside_the_hosts_is_injected_and_reported_as_a_hypothesis(archives):
     case = diagnose_case(archives / "corosync-intact", within_s=0)
-    assert case.report.replica.status == "healthy"
-    assert "Look next at the switches" in case.report.replica.text
-    assert case.report.summary.action.startswith("Check the switches")
-    assert case.exit_code != ExitCode.PASSED
-    assert "Reproduction in a replica" in case.as_html()
-    with pytest.raises(HarnessError):
-        case.as_scenario()
+    report = case.report
+    assert (report.replica.status, case.exit_code) == ("injected", ExitCode.FAILED)
+    assert (report.causes[0].key, report.causes[0].certainty) == ("replica-hypothesis", "possible")
+    assert not report.fix.is_verified
+    matches = case.as_data()["replica"]["hypotheses"]
+    assert {"one-way-loss", "total-loss"} <= {match["kind"] for match in matches}
+    assert all(match["devices"] == ["n3"] and match["command"] for match in matches)
+    assert matches[0]["command"] in case.as_html()
+    fault, _ = build_all(Path("case.scenario.yaml"), text=case.as_scenario())
+    assert fault.actions
+
+
+def test_switch_setting_is_found_in_the_same_search(archives, tmp_path):
+    (switch := tmp_path / "sw1.cfg").write_text(SWITCH)
+    case = diagnose_case([archives / "corosync-intact", switch], within_s=0)
+    report = case.report
+    assert report.replica.status == "reproduced"
+    (cause,) = report.replica.causes
+    assert (cause.host, cause.state_class, SWITCH.splitlines()[cause.line - 1]) == (
+        "sw1",
+        "switch",
+        " shutdown",
+    )
+    assert report.fix.is_verified
+    assert [step.commands for step in report.fix.steps] == [
+        ("interface GigabitEthernet1/0/3", " no shutdown")
+    ]
+
+
+def test_time_limit_ends_the_search_with_the_findings_so_far(archives, monkeypatch):
+    def expire(activity):
+        if activity.startswith("running corosync"):
+            monkeypatch.setattr(Budget, "check", Mock(side_effect=OutOfTimeError))
+
+    report = diagnose_case(archives / "corosync-rule", within_s=0, on_progress=expire).report
+    assert report.replica.status == "out-of-time"
+    assert [cause.host for cause in report.replica.causes] == ["n3"]
+    assert not report.fix.is_verified
 
 
 def test_fault_on_another_node_than_observed_is_not_verified(archives):
@@ -154,7 +198,7 @@ def test_second_vrrp_master_is_traced_to_a_firewall_rule(archives):
 
 def test_ctrl_c_keeps_the_findings_and_removes_the_lab(archives, tmp_path, monkeypatch):
     def interrupt(activity):
-        if activity.startswith("testing the fix"):
+        if activity.startswith("running corosync"):
             raise KeyboardInterrupt
 
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))

@@ -36,7 +36,7 @@ _RESTORED_CAUSES = (
     "bridged-forward-drop",
 )
 _CAPTURE = "tcpdump -ni {adapter} udp port {port}"
-_PROBE = "mcast probe {nodes}"
+_PROBE = "mcast omping {nodes}"
 _CABLE = "check the transceiver, the cable and the switch port of {place}"
 _ADVICE = {
     Kind.ONE_WAY_LOSS: (_CAPTURE, "only one end receives the other's packets", _CABLE),
@@ -49,7 +49,7 @@ _ADVICE = {
     ),
     Kind.MULTICAST_LOSS: (
         _PROBE,
-        "unicast arrives and multicast does not",
+        "it runs on all nodes, and shows that unicast arrives and multicast does not",
         "check the snooping, the querier and the multicast filters on the path of {place}",
     ),
     Kind.RATE_LIMIT: (
