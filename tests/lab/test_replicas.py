@@ -28,7 +28,8 @@ pytestmark = [
     ),
 ]
 PORTS = "".join(
-    f"interface GigabitEthernet1/0/{n}\n description n{n} e0\n switchport access vlan 20\n switchport mode access\n"
+    f"interface GigabitEthernet1/0/{n}\n description n{n} e0\n"
+    " switchport access vlan 20\n switchport mode access\n"
     for n in (1, 2, 3)
 )
 SWITCH = f"version 15.2\nhostname sw1\n!\nvlan 20\n!\n{PORTS} shutdown\n!\nend\n"

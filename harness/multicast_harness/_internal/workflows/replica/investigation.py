@@ -179,7 +179,11 @@ class _Investigator:
         if not result.findings.is_faulty and self._question.observed is not None:
             self._try_load(result)
         daemon = result.daemon
-        if isinstance(daemon, Corosync) and not result.findings.daemon_fails and self._has_symptom(daemon):
+        if (
+            isinstance(daemon, Corosync)
+            and not result.findings.daemon_fails
+            and self._needs_hypotheses(daemon)
+        ):
             result.injections.resets = tuple((each.host, each.reset) for each in result.findings.culprits)
             result.injections.run(
                 daemon.runs, self._question.suspected, self._question.hinted, self._on_progress
@@ -249,6 +253,9 @@ class _Investigator:
         if not result.findings.daemon_fails:
             result.replica.is_busy, result.findings, result.daemon.fault = False, findings, fault
 
-    def _has_symptom(self, daemon: Corosync) -> bool:
+    def _needs_hypotheses(self, daemon: Corosync) -> bool:
+        """Return whether a fault lasts, and no node without an archive can contain it."""
         observed = daemon.runs.observed or Symptom()
+        if daemon.runs.replica.application.stand_ins:
+            return False
         return observed.is_stalled or (observed.has_cluster_fault and not observed.is_past)

@@ -71,6 +71,9 @@ def compare(investigation: Investigation) -> tuple[ReplicaStatus, str]:
                 else ". "
             )
             + "That fault was not found in the input, so it is a hypothesis."
+            + "".join(
+                f" The replica also lacks the state at {gap.location}." for gap in investigation.omissions[:1]
+            )
         )
     if not findings.is_faulty:
         tried = len(investigation.injections.tried)
