@@ -69,7 +69,7 @@ def import_switches(site: Site) -> ImportedSwitches | None:
     draft = with_profiles(valid_draft(drafted, site.devices), site.measured).draft
     variant = load(Path("replica.scenario.yaml"), text=scenario_text(draft, (), max_speed=1)).variant(BASE)
     whole: Any = scenario_sections(variant)["network"]
-    network = {key: whole[key] for key in ("subnet", "spanning_tree") if key in whole}
+    network = {"spanning_tree": whole.get("spanning_tree")}
     network["switches"] = {name: switch for name, switch in whole["switches"].items() if name in names}
     pairs = zip(whole.get("links", ()), draft.links, strict=True)
     network["links"] = [data for data, link in pairs if names.issuperset(link.between)]

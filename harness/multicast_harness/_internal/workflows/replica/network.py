@@ -21,7 +21,8 @@ from multicast_harness._internal.workflows.replica.segments import Port, find_se
 STAND_IN_MEMBERSHIP_S = 5
 _STAND_IN_TIMERS = {"query_interval": "2s", "startup_interval": "2s", "max_response": "1s"}
 _MLD_QUERIER = IPv6Address("fe80::1")
-_DEFAULT_SUBNET = Network.model_fields["subnet"].default
+_DEFAULT_SUBNET = ip_network(Network.model_fields["subnet"].default)
+_SPARE_SUBNET = "198.19.0.0/16"
 _Section = dict[str, Any]
 
 
@@ -180,8 +181,10 @@ class ReplicaNetwork:
         """Name an address. The commands of the host assign it, so the prefix length has no effect."""
         if address.version == 6:
             return {"address6": str(address)}
-        is_inside = address in ip_network(self._section.get("subnet", _DEFAULT_SUBNET))
-        return {"address": str(address) if is_inside else f"{address}/24"}
+        if address in _DEFAULT_SUBNET:  # The planner numbers the other adapters in the scenario's subnet.
+            self._section["subnet"] = _SPARE_SUBNET
+        subnet = self.imported.variant.scenario.network.subnet if self.imported else _DEFAULT_SUBNET
+        return {"address": f"{address}/{subnet.prefixlen if address in subnet else 24}"}
 
     def _addresses(self) -> Iterator[tuple[str, int, Address]]:
         for name, known in self._application.addresses.items():
