@@ -14,7 +14,6 @@ from multicast_harness._internal.site.flows import parse_flow
 from multicast_harness._internal.workflows.case.run import Case, diagnose_site
 
 DEFAULT_WITHIN_S = 5.0
-DEFAULT_LAB_WITHIN_S = 300.0
 
 
 def diagnose_case(
@@ -23,7 +22,7 @@ def diagnose_case(
     flows: Iterable[str] | str = (),
     within_s: float = DEFAULT_WITHIN_S,
     lab: bool = True,
-    lab_within_s: float = DEFAULT_LAB_WITHIN_S,
+    lab_within_s: float | None = None,
     profile: Iterable[FilePath] | FilePath = (),
     on_progress: Callable[[str], None] = lambda _: None,
 ) -> Case:
@@ -31,13 +30,13 @@ def diagnose_case(
 
     ``files`` names archives, folders and files. ``flows`` specifies the multicast of an application in the
     syntax of ``--flow``. ``within_s`` limits the processor time for the predictions, and 0 skips the model.
-    If ``lab`` is true and the model verifies no fix, the site is restored in a replica. No
-    experiment on it starts later than ``lab_within_s`` after the first.
+    If ``lab`` is true and the model verifies no fix, the site is restored in a replica.
+    ``lab_within_s`` limits the experiments on it, by default to 300 s in virtual time and 1,200 s otherwise.
     ``profile`` lists measured profiles for the model as ``[SWITCH=]FILE``. ``on_progress`` receives a
     description of the current activity. Raises HarnessError if a flow or a profile is invalid, or a file
     cannot be read. A damaged archive is skipped if another file is readable.
     """
-    for name, limit_s in (("within_s", within_s), ("lab_within_s", lab_within_s)):
+    for name, limit_s in (("within_s", within_s), ("lab_within_s", lab_within_s or 0)):
         if not limit_s >= 0:
             raise ArgumentError(name, "the time limit must be a number of seconds, zero or greater")
     specified = tuple(map(parse_flow, [flows] if isinstance(flows, str) else flows))

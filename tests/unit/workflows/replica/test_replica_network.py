@@ -8,6 +8,7 @@ from multicast_harness._internal.workflows.replica.kernel_state.model import Hos
 from multicast_harness._internal.workflows.replica.kernel_state.stand_ins import stand_in_server
 from multicast_harness._internal.workflows.replica.network import ReplicaNetwork
 from multicast_harness._internal.workflows.replica.site_replica import SiteReplica
+from multicast_harness._internal.workflows.replica.spare_adapters import with_spare_adapters
 
 
 def interface(name, *addresses, **settings):
@@ -174,3 +175,11 @@ def test_quorum_server_is_reachable_from_nodes_that_tag_their_frames(server, exp
     assert expected <= set(router_commands(replica))
     assert switches(replica, "stand-in-qnetd") == {"eth0": "stand-in3"}
     assert {path.port for path in replica.application.paths if path.receiver == "stand-in-qnetd"} == {5403}
+
+
+def test_host_with_many_adapters_keeps_those_of_the_cluster():
+    others = (interface(name) for name in ("ib0.8001", *(f"ens1v{number}" for number in range(40))))
+    crowded = host(3, *others, interface("eth0", "10.0.0.3/24"))
+    replica = replica_of(host(1), host(2), with_spare_adapters(crowded, [ip_address("10.0.0.3")]))
+    assert switches(replica, "n3")["eth0"] == "stand-in1"
+    assert "ip link add name ib0.8001 type veth peer name spare0" in map(str, replica.hosts["n3"].commands)

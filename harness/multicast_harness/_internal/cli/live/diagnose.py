@@ -9,7 +9,7 @@ from pathlib import Path
 
 import click
 
-from multicast_harness._internal.api.diagnosing import DEFAULT_LAB_WITHIN_S, DEFAULT_WITHIN_S, diagnose_case
+from multicast_harness._internal.api.diagnosing import DEFAULT_WITHIN_S, diagnose_case
 from multicast_harness._internal.cli.live.read import file_lines, painter, report_unrecognised
 from multicast_harness._internal.cli.shared.assumption_options import profile_option
 from multicast_harness._internal.cli.shared.flow_option import flow_option
@@ -72,8 +72,7 @@ _FILE = click.Path(path_type=Path)
     "--lab-within",
     "lab_within_s",
     type=click.FloatRange(min=0),
-    default=DEFAULT_LAB_WITHIN_S,
-    show_default=True,
+    show_default="300, or 1200 without virtual time",
     metavar="SECONDS",
     help="Time for the experiments on a replica. The report then contains the findings so far.",
 )
@@ -90,7 +89,7 @@ def command(  # noqa: PLR0913  one parameter per option
     wants_all: bool,
     flows: tuple[str, ...] = (),
     no_lab: bool = False,
-    lab_within_s: float = DEFAULT_LAB_WITHIN_S,
+    lab_within_s: float | None = None,
     profile: tuple[str, ...] = (),
 ) -> ExitCode:
     """Diagnose the inputs, print the diagnosis, and write the requested files."""

@@ -61,7 +61,8 @@ TreeSetting = Annotated[
 
 MAX_NICS = 16
 _NO_ROUTE = "none"
-NicName = Annotated[str, Field(pattern=r"^[A-Za-z][A-Za-z0-9_-]{0,14}$")]
+NIC_NAME = r"^[A-Za-z][A-Za-z0-9_-]{0,14}$"
+NicName = Annotated[str, Field(pattern=NIC_NAME)]
 """A valid Linux interface name.
 
 Dots are not allowed, because a dot separates the node name from the interface name, as in n1.eth1.

@@ -10,11 +10,6 @@ from multicast_harness._internal.output import Kind
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.reporting.case import CaseReport, ReproductionStatus
 from multicast_harness._internal.scenario.source import Data
-from multicast_harness._internal.workflows.audit.reproduction import (
-    dump_scenario,
-    scenario_sections,
-    variant_changes,
-)
 from multicast_harness._internal.workflows.case.forecast import (
     PROBE,
     SETTLED_S,
@@ -24,6 +19,11 @@ from multicast_harness._internal.workflows.case.forecast import (
 )
 from multicast_harness._internal.workflows.case.simulation import Simulation
 from multicast_harness._internal.workflows.fix.search import is_healthy
+from multicast_harness._internal.workflows.scenario_data import (
+    dump_scenario,
+    scenario_sections,
+    variant_changes,
+)
 from multicast_harness._internal.workflows.trial import TimedBatch, duration, edited
 from multicast_harness._internal.workflows.valid_draft import validate_text
 

@@ -97,7 +97,9 @@ class CaseInterrupt(KeyboardInterrupt):
         self.case = case
 
 
-def diagnose_site(site: Site, *, within_s: float, on_progress: OnProgress, lab_within_s: float) -> Case:
+def diagnose_site(
+    site: Site, *, within_s: float, on_progress: OnProgress, lab_within_s: float | None
+) -> Case:
     """Diagnose a site, spending at most ``within_s`` seconds on predictions.
 
     Within ``lab_within_s``, a replica finds the faults and evaluates the rules that the model cannot.
@@ -124,10 +126,10 @@ def diagnose_site(site: Site, *, within_s: float, on_progress: OnProgress, lab_w
     if replication is not None:
         reading = replication.with_causes(reading)
         fix = replication.fix(reading) or fix
-    elif lab_within_s and material.inputs.snapshots and reading.exit_code is ExitCode.UNVERIFIED:
+    elif lab_within_s != 0 and material.inputs.snapshots and reading.exit_code is ExitCode.UNVERIFIED:
         from multicast_harness._internal.workflows.case.replica.clearance import evaluate_rules  # noqa: PLC0415  loads the lab code
 
-        reading, replication = evaluate_rules(site, reading, on_progress)
+        reading, replication = evaluate_rules(site, reading, on_progress, lab_within_s)
     report = build_report(reading, index.timeline, observed, simulation.reproduction, fix)
     # The diagnosis summarises these lines in one assumption.
     harmless = {(at.source, at.line) for at in index.derived(harmless_rate_limits)}

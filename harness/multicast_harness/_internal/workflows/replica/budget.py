@@ -5,6 +5,9 @@ from __future__ import annotations
 import math
 import time
 
+DEFAULT_S = {True: 300.0, False: 1200.0}
+"""The default limit, by whether the labs run in virtual time."""
+
 
 class OutOfTimeError(Exception):
     """Raised instead of starting an experiment after the time limit."""

@@ -50,14 +50,10 @@ def try_in_replicas(result: Result, old: Site, new: Site, on_progress: Callable[
     except NoReplicaError as error:
         return _with_note(result, f"No replica was run, because {error}.")
     result = replace(result, assumptions=tuple(dict.fromkeys((*result.assumptions, *after.assumptions))))
-    if losses := tuple(_losses(before, after)):
+    if not before.is_out_of_time and (losses := tuple(_losses(before, after))):
         return replace(result, losses=(*result.losses, *losses))
-    if after.findings.is_faulty:
-        return _with_note(
-            result, "The replica already fails before the change, which could mask a regression."
-        )
-    if _omitted_state(before) != _omitted_state(after):
-        return _with_note(result, "The replica is healthy, but it could not restore a part of the change.")
+    if doubt := _doubt(before, after):
+        return _with_note(result, doubt)
     # A change in a listing that was restored only in part may concern the omitted part.
     tested = restored - {
         entry.file for entry in after.assumptions if entry.code is AssumptionCode.STATE_NOT_RESTORED
@@ -73,6 +69,17 @@ def try_in_replicas(result: Result, old: Site, new: Site, on_progress: Callable[
         assumptions=(*assumptions, *result.assumptions),
     )
     return _with_note(result, "A replica of the new state is healthy. Only the cluster's traffic was tested.")
+
+
+def _doubt(before: Investigation, after: Investigation) -> str:
+    """State why replicas without a new loss do not clear a change. Return "" if they do."""
+    if before.is_out_of_time or after.is_out_of_time:
+        return "The time limit ended the experiments on the replicas."
+    if after.findings.is_faulty:
+        return "The replica already fails before the change, which could mask a regression."
+    if _omitted_state(before) != _omitted_state(after):
+        return "The replica is healthy, but it could not restore a part of the change."
+    return ""
 
 
 def _restored_files(old: Site, new: Site) -> set[str]:

@@ -98,13 +98,18 @@ class ClusterRuns:
             if likely_fix and not runs:
                 self._submit(self._scenario(onsets[0]), likely_fix, restarts=True)
             for onset in onsets:
-                runs.append(run := self.run_fault(onset))
+                try:
+                    runs.append(run := self.run_fault(onset))
+                except RuleRejectedError:  # The undo commands of a reset have failed.
+                    if not onset.starts_healthy:
+                        raise
+                    continue
                 if not run.is_healthy and not run.differences:
                     return run
-            best = min(runs, key=lambda run: run.rank)
-            if best.is_compatible and not best.is_healthy and Onset() in (run.scenario.onset for run in runs):
+            has_cold_start = any(run.scenario.onset == Onset() for run in runs)
+            if has_cold_start and any(run.is_compatible and not run.is_healthy for run in runs):
                 break
-        return best
+        return min(runs, key=lambda run: run.rank)
 
     def start(self, onsets: Sequence[Onset]) -> None:
         """Start the fault variant for each onset in the background."""

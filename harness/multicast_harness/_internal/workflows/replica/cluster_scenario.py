@@ -8,11 +8,11 @@ from dataclasses import dataclass
 
 from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.site.linux_commands import command
-from multicast_harness._internal.workflows.audit.reproduction import BlockList, OneLine, variant_changes
 from multicast_harness._internal.workflows.replica.hypotheses import Hypothesis
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostChange
 from multicast_harness._internal.workflows.replica.linux_states import LinuxStates, Section, format_commands
 from multicast_harness._internal.workflows.replica.site_replica import SiteReplica
+from multicast_harness._internal.workflows.scenario_data import BlockList, OneLine, variant_changes
 from multicast_harness._internal.workflows.trial import duration
 
 FAULT, FIX = "fault", "fix"

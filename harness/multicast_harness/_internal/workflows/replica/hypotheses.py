@@ -93,7 +93,7 @@ def list_hypotheses(
 
     ``hinted`` names the hosts at which the rules locate a fault. A repeated fault lasts for ``duration_s``.
     """
-    found = []
+    found: list[Hypothesis] = []
     for hosts, links in _places(replica, observed, hinted):
         found += (
             each for each in _Place(replica, hosts, links).hypotheses(duration_s) if each.fits(observed)

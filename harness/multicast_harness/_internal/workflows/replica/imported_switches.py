@@ -14,7 +14,7 @@ from multicast_harness._internal.ingest.draft.text import scenario_text
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.scenario.loader import BASE, LoadedVariant, load
-from multicast_harness._internal.workflows.audit.reproduction import scenario_sections
+from multicast_harness._internal.workflows.scenario_data import scenario_sections
 from multicast_harness._internal.workflows.valid_draft import draft_site, valid_draft, with_profiles
 
 End = tuple[str, str]
@@ -56,7 +56,9 @@ class ImportedSwitches:
     def port(self, end: End) -> dict[str, Any]:
         """Return the settings of a port, together with those of its port-channel."""
         ports = self.network["switches"][end[0]].get("ports", {})
-        channel = next((port for port in ports.values() if end[1] in port.get("members", ())), {})
+        channel: dict[str, Any] = next(
+            (port for port in ports.values() if end[1] in port.get("members", ())), {}
+        )
         return {**channel, **ports.get(end[1], {})}
 
 

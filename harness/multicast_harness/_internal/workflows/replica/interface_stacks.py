@@ -43,7 +43,8 @@ def vlan_tag(host: HostState, name: str) -> int | None:
 def uplinks_of(host: HostState, port: str) -> list[str]:
     """Return the other adapters that a bridge port reaches, directly or through veth pairs."""
     peers = {interface.name: interface.peer for interface in host.interfaces if interface.peer}
-    entries, found = [port], []
+    entries = [port]
+    found: list[str] = []
     for entry in entries:
         for bridge in (interface for interface in host.interfaces if entry in interface.lower):
             for lower in stack_of(host, bridge.name):

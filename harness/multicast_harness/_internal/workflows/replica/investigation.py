@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 import tempfile
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, closing
@@ -11,11 +10,11 @@ from pathlib import Path
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.errors import HarnessError
+from multicast_harness._internal.errors import HarnessError, ScenarioError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.workflows.health.symptom import Symptom
 from multicast_harness._internal.workflows.replica.application import QUORUM_DEVICE_LINK
-from multicast_harness._internal.workflows.replica.budget import Budget, OutOfTimeError
+from multicast_harness._internal.workflows.replica.budget import DEFAULT_S, Budget, OutOfTimeError
 from multicast_harness._internal.workflows.replica.cluster_runs import ClusterRuns, FaultRun
 from multicast_harness._internal.workflows.replica.daemons import Corosync, Daemon, Keepalived, OnlyProbes
 from multicast_harness._internal.workflows.replica.experiments import Experiments, Findings
@@ -39,7 +38,7 @@ class Question:
     """The evidence that a replica is to explain. Without ``observed``, any fault counts as a match.
 
     ``suspected`` lists the kinds of fault that the diagnosis rules suggest, and ``hinted`` their hosts.
-    Without ``search``, the replica is only observed.
+    Without ``search``, the replica is only observed. ``within_s`` overrides the default time limit.
     """
 
     find_application: FindApplication
@@ -47,7 +46,7 @@ class Question:
     suspected: Sequence[Kind] = ()
     hinted: Sequence[str] = ()
     search: bool = True
-    within_s: float = math.inf
+    within_s: float | None = None
 
 
 @dataclass(slots=True, kw_only=True)
@@ -145,7 +144,8 @@ class _Investigator:
         self._on_progress = on_progress
         self._stack = stack
         self._backend = backends.first_available((backends.VIRTUAL, backends.DEFAULT))
-        self._budget = Budget(question.within_s)
+        self._is_virtual = self._backend == backends.VIRTUAL
+        self._budget = Budget(DEFAULT_S[self._is_virtual] if question.within_s is None else question.within_s)
         hosts = len(site.inputs.snapshots)
         self._lab = stack.enter_context(closing(TrialLab(self._backend, hosts, self._budget)))
         self.result: Investigation | None = None
@@ -194,7 +194,7 @@ class _Investigator:
         replica = build_replica(
             self._site, question.find_application, has_switches=has_switches, has_device=has_device
         )
-        trials = Trials(self._lab.run, replica)
+        trials = Trials(self._lab.run, replica, is_virtual=self._is_virtual)
         self.result = Investigation(
             replica=replica, trials=trials, daemon=self._daemon(trials), backend=self._backend
         )
@@ -226,11 +226,13 @@ class _Investigator:
         result.findings = Findings()
         try:
             Experiments(result.trials, result.daemon, suspects, self._on_progress).run(result.findings)
-        except StalledError:
+        except (StalledError, ScenarioError) as error:
             if not isinstance(result.daemon, Corosync) or result.daemon.runs.why_built_in:
                 raise
-            # For example, kronosnet retries without a pause if a "prohibit" route rejects a packet.
-            result.daemon.runs.why_built_in = "stopped virtual time by computing without a pause"
+            reason = "stopped virtual time by computing without a pause"
+            if isinstance(error, ScenarioError):
+                reason = f"cannot run in a lab with these files ({error.problems[0].message})"
+            result.daemon.runs.why_built_in = reason
             self._experiment(result)
 
     def _try_snooping(self, result: Investigation) -> None:

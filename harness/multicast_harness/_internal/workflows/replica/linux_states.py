@@ -6,9 +6,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
 from multicast_harness._internal.site.linux_commands import LinuxCommand, command
-from multicast_harness._internal.workflows.audit.reproduction import BlockList, OneLine
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostChange, HostState
 from multicast_harness._internal.workflows.replica.site_replica import SiteReplica
+from multicast_harness._internal.workflows.scenario_data import BlockList, OneLine
 
 Section = dict[str, Any]
 _FLUSH = command("nft", "flush", "ruleset")

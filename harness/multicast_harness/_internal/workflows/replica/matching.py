@@ -27,7 +27,9 @@ def affected_hosts(observed: Symptom) -> list[str]:
 def in_replica(observed: Symptom, application: Application) -> Symptom:
     """Return the part of a symptom that concerns the hosts on which the daemon runs, with their names."""
     hosts = frozenset(application.daemon_hosts)
-    is_complete = application.cluster is not None and len(hosts) == len(application.cluster.nodes)
+    assert application.cluster is not None
+    is_complete = len(hosts) == len(application.cluster.nodes)
+    has_votes = is_complete and bool(application.quorum_server or not application.cluster.qdevice)
 
     def rename(node: str) -> str:
         return application.aliases.get(node, node)
@@ -36,7 +38,6 @@ def in_replica(observed: Symptom, application: Application) -> Symptom:
     for node, view in observed.views.items():
         members = view.members and frozenset(map(rename, view.members)) & hosts
         count = len(members) if members else view.count if is_complete or view.count == 1 else None
-        has_votes = is_complete and bool(application.quorum_server or not application.cluster.qdevice)
         views[rename(node)] = replace(
             view, members=members, count=count, is_quorate=view.is_quorate if has_votes else None
         )

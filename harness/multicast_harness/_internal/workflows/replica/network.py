@@ -89,6 +89,10 @@ class ReplicaNetwork:
                 return {"on": self._vlan_name(attachment.ends[0][0], attachment.vlan)}
         return {"on": _stand_in_name(self.segments.of_link[link])}
 
+    def has_adapter(self, port: Port) -> bool:
+        """Return whether the network connects an adapter."""
+        return port[1] in self._nics.get(port[0], ())
+
     def is_shut_down(self, port: Port) -> bool:
         """Return whether the configuration of a switch explains why an adapter has no carrier."""
         switch, _, name = self._nics[port[0]][port[1]]["on"].partition(":")
@@ -96,7 +100,7 @@ class ReplicaNetwork:
 
     def querier_addresses(self) -> dict[int, Address]:
         """Choose a querier address for each stand-in switch that carries multicast, unless that is tagged."""
-        used = set()
+        used: set[Address] = set()
         for host in self._hosts.values():
             used.update(own.ip for interface in host.interfaces for own in interface.addresses)
         queriers: dict[int, Address] = {}

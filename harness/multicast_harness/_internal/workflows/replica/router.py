@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from ipaddress import IPv4Network, IPv6Network
 
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.linux_commands import LinuxCommand, command
@@ -77,7 +78,7 @@ def create_router(
     for link in segments.of_link:
         members = {name: known[link] for name, known in application.addresses.items() if link in known}
         owners = {name: owners_of(hosts[name], address) for name, address in members.items()}
-        subnets = []
+        subnets: list[IPv4Network | IPv6Network] = []
         for name, interfaces in owners.items():
             subnets += (
                 own.network for each in interfaces for own in each.addresses if own.ip == members[name]

@@ -60,8 +60,8 @@ def find_segments(hosts: Sequence[HostState], addresses: _Addresses) -> Segments
     of_link = {link: number_of(link) for link in links}
     of_port = {}
     for host in hosts:
-        for name, adapter in adapters_of(host).items():
-            if adapter.cable is None:
+        for name, interface in adapters_of(host).items():
+            if interface.cable is None:
                 of_port[host.name, name] = number_of((host.name, name))
     return Segments(
         of_port=of_port,

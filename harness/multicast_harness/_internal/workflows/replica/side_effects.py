@@ -31,8 +31,16 @@ def other_paths(hosts: Mapping[str, HostState], application: Application) -> tup
     for subnet in members.values():
         for (sender, source), (receiver, target) in combinations(subnet, 2):
             if sender != receiver and source != target:
-                ends = {"source": source, "destination": target, "receiver_address": target}
-                paths.append(Path(sender=sender, receiver=receiver, port=_PORT, **ends))
+                paths.append(
+                    Path(
+                        sender=sender,
+                        receiver=receiver,
+                        source=source,
+                        destination=target,
+                        receiver_address=target,
+                        port=_PORT,
+                    )
+                )
     return tuple(paths[:_MAX_PATHS])
 
 

@@ -16,9 +16,9 @@ from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.loader import load
 from multicast_harness._internal.site.linux_commands import command
-from multicast_harness._internal.workflows.audit.reproduction import dump_scenario
 from multicast_harness._internal.workflows.replica.application import Application
 from multicast_harness._internal.workflows.replica.imported_switches import import_switches
+from multicast_harness._internal.workflows.replica.interface_stacks import adapters_of
 from multicast_harness._internal.workflows.replica.kernel_state.hosts import Snapshots
 from multicast_harness._internal.workflows.replica.kernel_state.model import (
     HostChange,
@@ -28,7 +28,9 @@ from multicast_harness._internal.workflows.replica.kernel_state.model import (
 )
 from multicast_harness._internal.workflows.replica.kernel_state.stand_ins import stand_in_server
 from multicast_harness._internal.workflows.replica.network import ReplicaNetwork
+from multicast_harness._internal.workflows.replica.spare_adapters import with_spare_adapters
 from multicast_harness._internal.workflows.replica.switch_suspects import apply_candidate, switch_suspects
+from multicast_harness._internal.workflows.scenario_data import dump_scenario
 
 SOURCE = "replica"
 """The location label for assumptions about the replica itself."""
@@ -174,22 +176,24 @@ def build_replica(
         return build_replica(site, find_application, has_switches=has_switches, has_device=False)
     addresses = {name: tuple(known.values()) for name, known in application.addresses.items()}
     recorded = snapshots.compare(addresses, application.model)
-    hosts = [host.state for host in recorded]
+    hosts = [with_spare_adapters(host.state, addresses.get(host.state.name, ())) for host in recorded]
+    hosts = [host for host in hosts if host.name in addresses or adapters_of(host)]
     if (server := application.quorum_server) is not None and server.is_stand_in:
         hosts.append(stand_in_server(server.name, server.address, hosts))
     network = ReplicaNetwork(hosts, application, imported)
-    suspects = []
+    suspects: list[Suspect] = []
     for host in recorded:
-        suspects += (suspect for suspect in host.suspects if not _is_shut_down(suspect, network))
+        suspects += (suspect for suspect in host.suspects if not _cannot_connect(suspect, network))
     suspects += switch_suspects(network.imported) if network.imported else ()
     hosts += filter(None, [network.router])
     states = {host.name: replace(host, steps=(_KERNEL_DEFAULTS, *host.steps)) for host in hosts}
     return SiteReplica(hosts=states, application=application, network=network, suspects=suspects)
 
 
-def _is_shut_down(suspect: Suspect, network: ReplicaNetwork) -> bool:
-    """Return whether a suspect is a missing carrier that the configuration of a switch explains."""
-    return any(network.is_shut_down((suspect.host, name)) for name in suspect.reset.connects)
+def _cannot_connect(suspect: Suspect, network: ReplicaNetwork) -> bool:
+    """Return whether a suspect is the carrier of an adapter whose port is shut down, or that has no port."""
+    ports = ((suspect.host, name) for name in suspect.reset.connects)
+    return any(not network.has_adapter(port) or network.is_shut_down(port) for port in ports)
 
 
 def plan_of(scenario: dict[str, Any], variant: str = "", folder: Path | None = None) -> Plan:

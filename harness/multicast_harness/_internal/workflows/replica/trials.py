@@ -33,13 +33,16 @@ _RECOVERY_S = 50.0
 _UNSOLICITED_REPORTS_S = 1.2
 """The time after a join in which a host repeats its report without a query."""
 _BUSY_BURST = 10
+_SPEED = 30.0
+"""The factor by which a trial in real time shortens the timers of snooping switches."""
 _MAX_RESTORE_ROUNDS = 12
 
 
 class Trials:
     """Every trial builds the replica's network and restores its hosts from scratch, with some changes."""
 
-    def __init__(self, run: RunTrial, replica: SiteReplica) -> None:
+    def __init__(self, run: RunTrial, replica: SiteReplica, *, is_virtual: bool = True) -> None:
+        self._is_virtual = is_virtual
         self.replica = replica
         self.hosts = replica.hosts
         self.application = replica.application
@@ -152,15 +155,22 @@ class Trials:
         if (start, repr(stages)) not in self._results:
             probed = self.application.paths if paths is None else tuple(paths)
             expiry_s = self.replica.expiry_s if any(path.destination.is_multicast for path in probed) else 0.0
+            plan = self.replica.bare_plan(changes)
+            if (
+                not self._is_virtual
+                and expiry_s > _SPEED
+                and not any(port.runs_lacp for port in plan.live_ports)
+            ):
+                plan = replace(plan, speed=_SPEED)
             trial = Trial(
-                plan=self.replica.bare_plan(changes),
+                plan=plan,
                 hosts=tuple(self._trial_host(name, changes) for name in self.hosts if name in names),
                 stages=tuple(stages),
                 paths=probed,
                 first_sender=first,
                 burst=_BUSY_BURST if self.replica.is_busy else 1,
                 daemon=self.keepalived if paths is None else None,
-                warm_up_s=expiry_s and expiry_s + _UNSOLICITED_REPORTS_S,
+                warm_up_s=expiry_s and expiry_s / plan.speed + _UNSOLICITED_REPORTS_S,
             )
             # Starting keepalived is expensive, so the result of each earlier stage is cached too.
             prefixes = (stages[:end] for end, stage in enumerate(stages, start=1) if stage.limit_s)

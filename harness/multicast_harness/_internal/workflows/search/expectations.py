@@ -24,7 +24,7 @@ from multicast_harness._internal.reporting.text.terminal import render
 from multicast_harness._internal.scenario.loader import BASE, SUFFIX, LoadedVariant, load, revise_variant
 from multicast_harness._internal.scenario.model import Environment
 from multicast_harness._internal.scenario.source import APPENDED, Mapping, merge, parse, to_data
-from multicast_harness._internal.workflows.audit.reproduction import BlockList, dump_scenario
+from multicast_harness._internal.workflows.scenario_data import BlockList, dump_scenario
 from multicast_harness._internal.workflows.search.baseline import run_baseline
 from multicast_harness._internal.workflows.search.schedule import Schedule, Trial, save_schedule, timeline
 from multicast_harness._internal.workflows.search.space import Faults, FaultSpace

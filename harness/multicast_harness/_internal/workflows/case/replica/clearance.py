@@ -42,7 +42,7 @@ _FIRST_EPHEMERAL_PORT = 32768
 
 
 def evaluate_rules(
-    site: Site, reading: Reading, on_progress: OnProgress
+    site: Site, reading: Reading, on_progress: OnProgress, within_s: float | None
 ) -> tuple[Reading, Replication | None]:
     """Return the reading without the unevaluated rules if a replica shows that they are harmless.
 
@@ -61,13 +61,17 @@ def evaluate_rules(
         return reading, None
     try:
         investigation = investigate(
-            site, Question(find_application=corosync_application, search=False), on_progress
+            site,
+            Question(find_application=corosync_application, search=False, within_s=within_s),
+            on_progress,
         )
     except HarnessError:  # the rules remain listed as not evaluated
         return reading, None
     status, doubt, state = ReplicaStatus.HEALTHY, "", describe_replica(investigation)
     if investigation.is_interrupted:
         status, doubt, state = ReplicaStatus.INTERRUPTED, "the experiments were interrupted", ""
+    elif investigation.is_out_of_time:
+        status, doubt, state = ReplicaStatus.OUT_OF_TIME, "the time limit ended the experiments", ""
     elif investigation.findings.is_faulty:
         status, doubt = ReplicaStatus.DIFFERENT, "a replica of the hosts loses traffic"
     elif not all(_is_faithful(investigation, host) for host in hosts if host):

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause
 from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.reporting.case import CaseFix, FixStep
 from multicast_harness._internal.terminal import replace_unprintable
 from multicast_harness._internal.workflows.case.repair import command_steps
@@ -13,6 +15,7 @@ from multicast_harness._internal.workflows.case.replica.description import absen
 from multicast_harness._internal.workflows.case.replica.fix_steps import fix_steps, fix_text
 from multicast_harness._internal.workflows.emit.hosts import commands_between
 from multicast_harness._internal.workflows.fix.search import apply_changes
+from multicast_harness._internal.workflows.fix.side_effects import unproven_effects
 from multicast_harness._internal.workflows.replica.daemons import Corosync
 from multicast_harness._internal.workflows.replica.investigation import Investigation
 
@@ -45,8 +48,10 @@ def _switch_steps(investigation: Investigation) -> Iterator[FixStep]:
     for suspect, change in investigation.findings.corrections:
         if imported is not None and change.on_switch is not None:
             fixed = apply_changes(imported.variant, [change.on_switch])
-            steps = command_steps(commands_between(imported.variant.scenario, fixed.scenario))
-            yield from steps or [FixStep(device=suspect.host, text=change.instruction)]
+            commands = command_steps(commands_between(imported.variant.scenario, fixed.scenario))
+            *steps, last = commands or [FixStep(device=suspect.host, text=change.instruction)]
+            effects = unproven_effects(imported.variant, build(imported.variant), build(fixed))
+            yield from (*steps, replace(last, notes=(*last.notes, *(effect.reason for effect in effects))))
 
 
 def _restarts(investigation: Investigation) -> Iterator[FixStep]:

@@ -146,7 +146,7 @@ def _with_ranking(reading: Reading, causes: tuple[Cause, ...]) -> Reading:
 
 
 def replicate(
-    site: Site, reading: Reading, observed: Symptom, on_progress: OnProgress, *, within_s: float
+    site: Site, reading: Reading, observed: Symptom, on_progress: OnProgress, *, within_s: float | None
 ) -> Replication | None:
     """Build a replica and run the experiments. Any failure is described in the result.
 
@@ -156,7 +156,7 @@ def replicate(
     has_fault = _needs_cluster(reading, observed) or _has_vrrp_fault(reading)
     if not has_state or not (has_fault or _reported_flows(reading)):
         return None
-    if not within_s:
+    if within_s == 0:
         return _not_attempted("Labs are turned off; allow them to find the cause by experiment.")
     for gap in reading.material.inputs.unread:
         if has_archive_suffix(gap.name):

@@ -14,12 +14,6 @@ from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.net.protocols.firewall.packet import UDP
 from multicast_harness._internal.reporting.case import CaseReport
-from multicast_harness._internal.workflows.audit.reproduction import (
-    BlockList,
-    OneLine,
-    dump_scenario,
-    variant_changes,
-)
 from multicast_harness._internal.workflows.case.regression import MARK, NoScenarioError
 from multicast_harness._internal.workflows.case.replica.description import describe_replica, describe_run
 from multicast_harness._internal.workflows.replica.cluster_runs import FaultRun, FixRun
@@ -28,6 +22,12 @@ from multicast_harness._internal.workflows.replica.daemons import Corosync
 from multicast_harness._internal.workflows.replica.investigation import Investigation
 from multicast_harness._internal.workflows.replica.linux_states import LinuxStates, Section
 from multicast_harness._internal.workflows.replica.site_replica import plan_of
+from multicast_harness._internal.workflows.scenario_data import (
+    BlockList,
+    OneLine,
+    dump_scenario,
+    variant_changes,
+)
 from multicast_harness._internal.workflows.trial import duration
 
 _BULK = "# The remainder is the recorded state of the hosts, and the differences from the real site."
@@ -88,7 +88,7 @@ def _symptoms(run: FaultRun) -> Iterator[Section]:
     at_end: Section = {"cluster": CLUSTER, "at": duration(scenario.observed_s)}
     if symptom.has_cluster_fault or symptom.stopped:
         is_steady = all(len(views) == 1 for views in run.health.views.values()) and not symptom.stopped
-        rings = {node: sorted(view.members or ()) for node, view in symptom.views.items()}
+        rings: Section = {node: sorted(view.members or ()) for node, view in symptom.views.items()}
         if is_steady and any(len(members) < symptom.size for members in rings.values()):
             yield OneLine(at_end, ring=rings)
         else:
@@ -145,7 +145,7 @@ def _stream(investigation: Investigation, about_fix: str) -> Section:
         "about": f"{describe_replica(investigation)}.",
         "expect": [delivery | {"result": "none"}],
     }
-    fix = {
+    fix: Section = {
         "role": FIX,
         "about": about_fix,
         "network": variant_changes(network, states.network(findings.changes, "fixed")),

@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from ipaddress import IPv4Address, IPv6Address, ip_interface, ip_network
+from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_interface, ip_network
 
 from multicast_harness._internal.site.linux_commands import command
 from multicast_harness._internal.workflows.replica.kernel_state.comparison import Host
@@ -71,7 +71,7 @@ def stand_in_host(name: str, model: Host, addresses: Mapping[str, _Addresses]) -
 
 def stand_in_server(name: str, address: IPv4Address | IPv6Address, nodes: Sequence[HostState]) -> HostState:
     """Return a quorum server with one adapter, and a default route unless it shares a node's subnet."""
-    subnets = []
+    subnets: list[IPv4Network | IPv6Network] = []
     for node in nodes:
         subnets += (own.network for interface in node.interfaces for own in interface.addresses)
     shared = next((subnet for subnet in subnets if address in subnet), None)
