@@ -124,6 +124,11 @@ class ReplicaStatus(StrEnum):
     OUT_OF_TIME = "out-of-time"
     NOT_ATTEMPTED = "not-attempted"
 
+    @property
+    def is_match(self) -> bool:
+        """Whether the recorded state produces the observed fault, at least up to the order of events."""
+        return self in {ReplicaStatus.REPRODUCED, ReplicaStatus.PARTLY_REPRODUCED}
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ReplicaCause:

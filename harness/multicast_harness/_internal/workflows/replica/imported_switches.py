@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -40,7 +40,7 @@ class ImportedSwitches:
     variant: LoadedVariant
     network: Mapping[str, Any]
     attachments: Mapping[str, Attachment]
-    """The attachment of each address."""
+    """The attachment of each IPv4 address, and that of each node's first link under the node's name."""
     assumptions: tuple[Assumption, ...]
 
     @property
@@ -49,9 +49,10 @@ class ImportedSwitches:
         ends = (end for attachment in self.attachments.values() for end in attachment.ends)
         return any(self.port(end).get("lacp") in {"active", "passive"} for end in ends)
 
-    def attachment(self, address: Address) -> Attachment | None:
-        """Return the attachment of an address, or None if it is not on an imported switch."""
-        return self.attachments.get(str(address))
+    def attachment(self, address: Address, names: Iterable[str]) -> Attachment | None:
+        """Return the attachment of an address, or else of a node with one of the ``names``, or else None."""
+        keys = (str(address), *names)
+        return next((self.attachments[key] for key in keys if key in self.attachments), None)
 
     def port(self, end: End) -> dict[str, Any]:
         """Return the settings of a port, together with those of its port-channel."""
@@ -83,6 +84,7 @@ def import_switches(site: Site) -> ImportedSwitches | None:
                 vlan = nic.vlan or draft.cabling.vlans.get(nic.nic, draft.vlan)
                 address = nic.address.partition("/")[0]
                 attachments[address] = Attachment(ends=ends, vlan=vlan, is_guess=not is_known)
+                attachments |= {node.name: attachments[address]} if nic is node else {}
     # The replica restores the hosts itself, so the importer's assumptions about them do not apply.
     of_hosts = {host.ledger.source for host in site.devices if not host.platform.profile}
     snapshots = tuple(snapshot.name for snapshot in site.inputs.snapshots)

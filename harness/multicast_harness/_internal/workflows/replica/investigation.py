@@ -72,7 +72,8 @@ class Investigation:
     @property
     def survivors(self) -> list[str]:
         """The nodes whose link works in the real cluster, although it would not come up again."""
-        paths = self.daemon.working.intersection(self.findings.lost)
+        has_rules = any(suspect.rule for suspect in self.findings.culprits)
+        paths = self.daemon.working.intersection(self.findings.lost if has_rules else ())
         return sorted({name for path in paths for name in (path.sender, path.receiver)})
 
     @property

@@ -218,7 +218,9 @@ def _usable_attachments(
     by_link: dict[int, dict[tuple[str, int], Attachment | None]] = {}
     for name, known in application.addresses.items():
         for link, address in known.items():
-            by_link.setdefault(link, {})[name, link] = imported.attachment(address)
+            aliases = (node for node, host in application.aliases.items() if host == name)
+            names = (name, *aliases) if link == min(known) else ()
+            by_link.setdefault(link, {})[name, link] = imported.attachment(address, names)
     usable: dict[tuple[str, int], Attachment] = {}
     for attachments in by_link.values():
         found = {key: attachment for key, attachment in attachments.items() if attachment is not None}

@@ -56,7 +56,6 @@ from multicast_harness._internal.workflows.replica.other_applications import (
 from multicast_harness._internal.workflows.replica.site_replica import NoReplicaError
 from multicast_harness._internal.workflows.trial import OnProgress
 
-_MATCHING = frozenset({ReplicaStatus.REPRODUCED, ReplicaStatus.PARTLY_REPRODUCED})
 _VRRP_OUTAGES = frozenset({"vrrp-two-masters", "vrrp-no-master", "vrrp-flapping", "vrrp-router-down"})
 _LOOK_ELSEWHERE = (
     "Look next at the switches and the cabling, at the load and the processes of the hosts, and at the state "
@@ -90,7 +89,7 @@ class Replication:
     def is_conclusive(self) -> bool:
         """Whether the replica showed the observed fault, and its causes explain all of it."""
         return (
-            self.report.status in _MATCHING
+            self.report.status.is_match
             and self.investigation is not None
             and self.investigation.findings.heals
         )
@@ -105,7 +104,7 @@ class Replication:
             return _with_hypothesis(reading, self.investigation)
         if self.investigation is None or not self.investigation.findings.causes:
             return reading
-        is_reproduced = self.report.status in _MATCHING
+        is_reproduced = self.report.status.is_match
         found = list(found_causes(self.investigation, is_reproduced=is_reproduced))
         has_switches = self.investigation.replica.network.imported is not None
         inferred = [

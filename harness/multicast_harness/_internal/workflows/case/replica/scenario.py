@@ -40,11 +40,12 @@ _MIN_PAUSE = "6s"
 def replica_scenario_text(investigation: Investigation, report: CaseReport) -> str:
     """Return the scenario, after both of its variants have passed in a lab. Raises NoScenarioError."""
     daemon, injections = investigation.daemon, investigation.injections
+    is_reproduced = report.replica is not None and report.replica.status.is_match
     if injections.matches and injections.removal is not None and injections.removal.recovers:
         hypothesis, run = injections.matches[0]
         title, source = f"Hypothesis: {hypothesis.text}", "the fault was injected, and matches the evidence"
         sections = _cluster(run, injections.removal, "The injected fault is removed.")
-    elif report.fix is None or not report.fix.is_verified:
+    elif report.fix is None or not (investigation.findings.is_verified and is_reproduced):
         raise NoScenarioError("no fix for the diagnosed cause was verified in the replica")
     else:
         title, source = f"Regression test: {report.causes[0].title}", "the fault was found in a replica"

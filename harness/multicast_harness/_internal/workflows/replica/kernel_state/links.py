@@ -301,7 +301,10 @@ def link_options(link: Link, links: Links) -> Iterator[Option]:
 def activation_steps(links: Links) -> Iterator[Step]:
     """Yield the steps that bring the interfaces up and add their addresses."""
     for link in bottom_up(links):
-        if link.is_up:
+        if link.name == "lo" and not link.is_up:  # A lab brings this interface up, which adds its addresses.
+            yield link.row.step(command("ip", "address", "flush", "dev", "lo"))
+            yield link.row.step(set_link(link, "down"))
+        elif link.is_up:
             yield link.row.step(set_link(link, "up"))
     for link in links.values():
         # A bond brings its members up, and a parent its VLANs.
