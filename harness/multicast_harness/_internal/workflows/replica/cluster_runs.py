@@ -23,7 +23,7 @@ from multicast_harness._internal.workflows.replica.budget import Budget
 from multicast_harness._internal.workflows.replica.cluster_scenario import FAULT, FIX, ClusterScenario, Onset
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostChange
 from multicast_harness._internal.workflows.replica.linux_states import can_revert
-from multicast_harness._internal.workflows.replica.matching import can_explain
+from multicast_harness._internal.workflows.replica.matching import can_explain, cut_off_nodes
 from multicast_harness._internal.workflows.replica.site_replica import SiteReplica, plan_of
 from multicast_harness._internal.workflows.replica.trial_lab import StalledError
 
@@ -145,14 +145,11 @@ class ClusterRuns:
         """Yield the onsets in groups, the most likely first."""
         nodes = self.replica.application.daemon_hosts
         faulty = tuple(node for node in nodes if any(host == node for host, _ in resets))
-        views = {} if self.observed is None else self.observed.views
-        alone = tuple(node for node in faulty if node in views and views[node].count == 1)
         yield [Onset(healthy=resets)]
         likely = [Onset()] if resets else []
-        if alone and len(faulty) > len(alone):  # The other nodes may survive on their tracked connections.
-            likely.insert(
-                0, Onset(healthy=tuple(each for each in resets if each[0] not in alone), late=alone)
-            )
+        # The other nodes may survive on their tracked connections.
+        if (late := cut_off_nodes(self.observed or Symptom())) and set(faulty).difference(late):
+            likely.insert(0, Onset(healthy=tuple(each for each in resets if each[0] not in late), late=late))
         yield likely
         others = [Onset(healthy=resets, forgetful=faulty)] if faulty else []
         yield others + [Onset(first_sender=node) for node in first_senders if node in nodes]

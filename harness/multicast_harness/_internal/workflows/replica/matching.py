@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from itertools import combinations, permutations
@@ -59,6 +60,15 @@ def in_replica(observed: Symptom, application: Application) -> Symptom:
         starved=tuple(map(rename, observed.starved)),
         paused=tuple(map(rename, observed.paused)),
     )
+
+
+def cut_off_nodes(observed: Symptom) -> tuple[str, ...]:
+    """Return the nodes that have lost all of their peers, at least on one link, unless all nodes have."""
+    nodes = {node for node, view in observed.views.items() if view.count == 1}
+    for node, down in observed.links.items():
+        if observed.size - 1 in Counter(link.link for link in down).values():
+            nodes.add(node)
+    return tuple(sorted(nodes)) if len(nodes) < observed.size else ()
 
 
 def working_paths(observed: Symptom, paths: Iterable[Path]) -> Iterator[Path]:

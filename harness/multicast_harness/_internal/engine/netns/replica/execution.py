@@ -30,9 +30,11 @@ _LINK_UP_S = 0.15
 """The time that bonds and bridges need to notice the carrier of their ports."""
 
 
-def run_trial(trial: Trial, loop: Loop) -> list[Observation]:
+def run_trial(trial: Trial, _lab_loop: Loop) -> list[Observation]:
     """Return an observation for each stage that has a time limit. Raises LabError or HostError."""
     with ExitStack() as stack:
+        # The timers of the switches must end with the trial, so it does not use the loop of the lab.
+        loop = stack.enter_context(closing(Loop()))
         clock = Clock(speed=trial.plan.speed)
         devices = stack.enter_context(closing(Devices(trial.plan, loop, clock, lambda _: None)))
         restore_errors: dict[tuple[str, int], str] = {}

@@ -68,6 +68,7 @@ def _cluster(fault: FaultRun, fix: FixRun, about_fix: str) -> Section:
     variants = sections["variants"]
     before = [scenario.whole_before_fault()] if scenario.onset.starts_healthy else []
     symptoms = _passing(sections, FAULT, list(_symptoms(fault)), fault.records)
+    symptoms = symptoms or _passing(sections, FAULT, list(_stalls(fault)), fault.records)
     if not symptoms:
         raise NoScenarioError(f"no expectation can express the symptom: {describe_run(fault)}")
     checks = [scenario.healthy_at(scenario.recovered_s), scenario.healthy_at(scenario.restarted_s)]
@@ -98,10 +99,17 @@ def _symptoms(run: FaultRun) -> Iterator[Section]:
             yield at_end | {"links": "down"}
     if symptom.lacks_device:
         yield at_end | {"device_vote": "missing"}
-    if symptom.is_stalled and not any(view.is_degraded(symptom.size) for view in symptom.views.values()):
-        since = at_end | {"since": duration(scenario.effect_s)}
-        yield since | {"new_rings": {"at_least": 1}}
-        yield since | {"longest_pause": {"at_least": _MIN_PAUSE}}
+
+
+def _stalls(run: FaultRun) -> Iterator[Section]:
+    """Yield the expectations that could describe a ring that is complete at the end, but has stalled."""
+    period = {
+        "cluster": CLUSTER,
+        "at": duration(run.scenario.observed_s),
+        "since": duration(run.scenario.effect_s),
+    }
+    yield OneLine(period, new_rings={"at_least": 1})
+    yield OneLine(period, longest_pause={"at_least": _MIN_PAUSE})
 
 
 def _passing(
