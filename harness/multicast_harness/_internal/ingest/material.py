@@ -15,7 +15,7 @@ from multicast_harness._internal.ingest.outputs.base.parsed_output import Parsed
 from multicast_harness._internal.ingest.outputs.base.text import numbered_lines
 from multicast_harness._internal.ingest.outputs.log_stream import LogOutput
 from multicast_harness._internal.ingest.outputs.read import read, resolve_omping_hosts
-from multicast_harness._internal.ingest.unused_corosync import UNUSED, unused_corosync_files
+from multicast_harness._internal.ingest.unused_corosync import UNUSED, bystander_files, unused_corosync_files
 from multicast_harness._internal.secrets import redact_lines
 from multicast_harness._internal.site.flows import Flow
 from multicast_harness._internal.terminal import replace_unprintable
@@ -93,13 +93,20 @@ def parse_members(
             problems.append(unreadable(member, error))
     problems += parser.problems
     readings += _failures(inputs, members)
-    if unused := unused_corosync_files(inputs, readings, has_flows=bool(flows)):
+    unused, reason = unused_corosync_files(inputs, readings, has_flows=bool(flows)), UNUSED
+    if not unused and (bystanders := bystander_files(inputs, readings)):
+        hosts = ", ".join(sorted(set(bystanders.values())))
+        unused, reason = (
+            set(bystanders),
+            f"corosync is not evaluated on the hosts outside the cluster: {hosts}",
+        )
+    if unused:
         readings = [reading for reading in readings if reading.source not in unused]
         inputs = replace(
             inputs,
             members=tuple(member for member in inputs.members if member.name not in unused),
             unread=tuple(gap for gap in inputs.unread if gap.name not in unused),
-            guesses=(*inputs.guesses, AssumptionCode.INPUT_CHOICE.assumption(file="cluster", reason=UNUSED)),
+            guesses=(*inputs.guesses, AssumptionCode.INPUT_CHOICE.assumption(file="cluster", reason=reason)),
         )
     return Material(
         inputs=inputs,

@@ -1,4 +1,4 @@
-"""Find corosync files on hosts of other applications, where corosync is installed but not in use."""
+"""Find corosync files on hosts where corosync is installed but not in use."""
 
 from __future__ import annotations
 
@@ -40,12 +40,7 @@ def unused_corosync_files(
     """
     if any(gap.command in _CONFIGURATIONS for gap in inputs.unread):
         return set()
-    names = {gap.name for gap in inputs.unread if gap.host and _COMMAND.match(gap.command)}
-    names.update(
-        member.name
-        for member in inputs.members
-        if member.snapshot and (_COMMAND.match(member.command) or member.item.endswith("/corosync.log"))
-    )
+    names = set(_corosync_files(inputs))
     own = [fact for reading in readings if reading.source in names for fact in reading.facts]
     others = [fact for reading in readings if reading.source not in names for fact in reading.facts]
     traffic = find_traffic(others)
@@ -58,6 +53,37 @@ def unused_corosync_files(
     return (
         names if own and all(_is_idle(fact, set(configured.values())) for fact in _flattened(own)) else set()
     )
+
+
+def bystander_files(inputs: Inputs, readings: Sequence[ParsedOutput]) -> dict[str, str]:
+    """Map the corosync files of the hosts outside the cluster, such as hypervisors, to those hosts.
+
+    A host qualifies if its corosync has never joined a cluster, and every node has another bundle.
+    """
+    files = _corosync_files(inputs)
+    facts: dict[str, list[Fact]] = {host: [] for host in files.values()}
+    for reading in readings:
+        if reading.source in files:
+            facts[files[reading.source]] += _flattened(reading.facts)
+    sizes, idle = [], set()
+    for host, own in facts.items():
+        layouts = [fact for fact in own if isinstance(fact, ClusterLayout)]
+        if real := [len(layout.nodes) for layout in layouts if not _is_placeholder(layout)]:
+            sizes.append(max(real))
+        elif all(_is_idle(fact, {host} if layouts else set()) for fact in own):
+            idle.add(host)
+    if not sizes or not 1 < max(sizes) <= len(sizes):
+        return {}
+    return {name: host for name, host in files.items() if host in idle}
+
+
+def _corosync_files(inputs: Inputs) -> dict[str, str]:
+    """Map the names of the bundles' files and failed commands that concern corosync to their hosts."""
+    files = {gap.name: gap.host for gap in inputs.unread if gap.host and _COMMAND.match(gap.command)}
+    for member in inputs.members:
+        if member.snapshot and (_COMMAND.match(member.command) or member.item.endswith("/corosync.log")):
+            files[member.name] = member.host
+    return files
 
 
 def _flattened(facts: Sequence[Fact]) -> Iterator[Fact]:
