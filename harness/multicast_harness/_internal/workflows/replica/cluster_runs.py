@@ -109,7 +109,15 @@ class ClusterRuns:
             has_cold_start = any(run.scenario.onset == Onset() for run in runs)
             if has_cold_start and any(run.is_compatible and not run.is_healthy for run in runs):
                 break
-        return min(runs, key=lambda run: run.rank)
+        best = min(runs, key=lambda run: run.rank)
+        if (
+            best.health.symptom.is_only_stalled
+            and self.observed is not None
+            and self.observed.has_cluster_fault
+        ):
+            longer = self.run_fault(replace(best.scenario.onset, is_prolonged=True))
+            return min(best, longer, key=lambda run: run.rank)
+        return best
 
     def start(self, onsets: Sequence[Onset]) -> None:
         """Start the fault variant for each onset in the background."""

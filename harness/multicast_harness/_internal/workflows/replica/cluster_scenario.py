@@ -24,6 +24,8 @@ _DEVICE_S = 10
 """The further time until a quorum device votes."""
 _NEIGHBOUR_EXPIRY_S = 55
 """The time after which Linux has revalidated every neighbour entry (arp(7))."""
+_GIVE_UP_S = 150
+"""The time that the token needs for 2,500 rotations (fail_recv_const) under the light load."""
 _HEAD_START_S = 3
 _LOAD = {"messages": "0.5/s", "size": 8000}
 """A burst of full packets every two seconds. Few bursts are much faster to simulate than a steady stream."""
@@ -47,6 +49,8 @@ class Onset:
     first_sender: str = ""
     injection: Hypothesis | None = None
     permanent: tuple[HostChange, ...] = ()
+    is_prolonged: bool = False
+    """Whether the fault lasts long enough for a ring that cannot deliver a message to give up."""
 
     @property
     def starts_healthy(self) -> bool:
@@ -73,6 +77,7 @@ class ClusterScenario:
         """The time from which the fault has had its first effect."""
         waiting_s = _NEIGHBOUR_EXPIRY_S if onset.healthy else self.stable_s
         self.observed_s = self.effect_s + max(waiting_s, self._expiry_s + self.stable_s) + self.stable_s
+        self.observed_s += _GIVE_UP_S if onset.is_prolonged else 0
         """The time at which the fault variant ends, and at which the fix is applied."""
         # After IGMP works again, the memberships return with the next query.
         self.recovered_s = self.observed_s + max(_NEIGHBOUR_EXPIRY_S, self._expiry_s // 2) + self.stable_s
