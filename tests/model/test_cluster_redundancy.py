@@ -80,3 +80,17 @@ def test_fix_mentions_a_link_that_no_expectation_checks(run):
     _, printed = run(LINKS, CUT, "ring: whole", ("fix", "--no-lab"))
     assert "nothing to fix" in printed
     assert DOWN in printed
+
+
+@pytest.mark.parametrize(
+    ("cluster", "steps", "vote", "code"),
+    [
+        (DEVICE, "", "all", 0),
+        (DEVICE, "", "missing", 1),
+        (DEVICE, "{at: 20s, crash: n3}", "all", 1),
+        (DEVICE, "{at: 20s, crash: n3}", "missing", 0),
+        (LINKS, "", "all", 4),
+    ],
+)
+def test_device_vote_expectation_checks_the_quorum_device(run, cluster, steps, vote, code):
+    assert run(cluster, steps, f"device_vote: {vote}")[0] == code

@@ -37,7 +37,7 @@ def _list_symptoms(expectation: Json, node_count: int) -> set[str]:
         LINKS: expectation.get("links", "up") != "up",
         REFORMING: _has_lower_bound(new_rings) or (isinstance(new_rings, int) and new_rings > 0),
         STALLED: _has_lower_bound(expectation.get("longest_pause")),
-        VOTE: lacks_quorum,
+        VOTE: lacks_quorum or expectation.get("device_vote") == "missing",
     }
     return {symptom for symptom, is_expected in found.items() if is_expected}
 
