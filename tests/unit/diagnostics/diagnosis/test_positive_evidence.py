@@ -228,7 +228,7 @@ def test_switch_that_floods_refutes_a_missing_querier(diagnose, floods):
     assert [line.number for line in read(switch).unknown] == [6]
 
 
-def storm_site(level):
+def storm_site(level, transport="udp"):
     ports = "".join(
         f"interface GigabitEthernet1/0/{n}\n description n{n}\n switchport mode access\n"
         f" storm-control multicast level {level}\n"
@@ -237,7 +237,7 @@ def storm_site(level):
     nodes = "".join(f"node {{\nname: n{n}\nnodeid: {n}\nring0_addr: 10.0.0.{n}\n}}\n" for n in (1, 2, 3))
     return (
         f"hostname sw1\nno ip igmp snooping\n{ports}",
-        f"totem {{\nversion: 2\ncluster_name: c\ntransport: udp\n}}\nnodelist {{\n{nodes}}}\n",
+        f"totem {{\nversion: 2\ncluster_name: c\ntransport: {transport}\n}}\nnodelist {{\n{nodes}}}\n",
     )
 
 
@@ -245,6 +245,12 @@ def test_high_storm_control_level_is_one_assumption_only_if_the_cluster_works(di
     reading = diagnose(*storm_site("20.00"), STATUS)
     assert (reading.exit_code, len(reading.assumptions)) == (ExitCode.PASSED, 1)
     assert diagnose(*storm_site("pps 10"), STATUS).exit_code is ExitCode.UNVERIFIED
+
+
+def test_low_storm_control_level_is_harmless_for_a_working_unicast_cluster(diagnose):
+    site = storm_site("pps 10", "udpu")
+    assert diagnose(*site, STATUS).exit_code is ExitCode.PASSED
+    assert diagnose(*site).exit_code is ExitCode.UNVERIFIED
 
 
 def test_low_storm_control_level_explains_retransmits_and_lists_the_guessed_ports(diagnose):

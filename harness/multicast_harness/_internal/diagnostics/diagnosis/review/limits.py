@@ -46,10 +46,19 @@ def limit_gaps(case: FactIndex) -> Iterator[Gap]:
 
 
 def harmless_rate_limits(case: FactIndex) -> list[Place]:
-    """Return the lines that set a storm control level far above the needs of a cluster that works."""
+    """Return the lines that set a storm control level far above the needs of a cluster that works.
+
+    A cluster that uses only unicast needs no more than neighbour discovery, so any level above 0 suffices.
+    """
     if not (case.is_healthy and case.derived(shows_all_members)):
         return []
-    return [fact.at for fact in case.all(PortProblem) if fact.is_ample_limit and fact.at is not None]
+    is_unicast = case.traffic.uses_multicast is False and not case.traffic.vrrp
+    places = []
+    for fact in case.all(PortProblem):
+        is_limit = fact.is_ample_limit is not None and fact.restriction is PortRestriction.MAY_DROP
+        if is_limit and (fact.is_ample_limit or is_unicast) and fact.at is not None:
+            places.append(fact.at)
+    return places
 
 
 def guess_gaps(case: FactIndex) -> Iterator[Gap]:
