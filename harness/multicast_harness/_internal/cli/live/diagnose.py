@@ -57,7 +57,7 @@ _FILE = click.Path(path_type=Path)
     "--scenario",
     type=_FILE,
     metavar="FILE",
-    help="Write a scenario with the fault and the fix as variants, if the fix is verified.",
+    help="Write a scenario with the fault and the fix as variants, for a verified fix or a hypothesis.",
 )
 @click.option(
     "--within",

@@ -143,7 +143,7 @@ def _replica(report: CaseReport, _wants_all: bool) -> Iterator[str]:
     if (replica := report.replica) is not None:
         yield f"Replica: {replica.status.value.replace('-', ' ')}"
         yield from wrap("  ", replica.text)
-        yield from wrap("  result:     ", replica.state)
+        yield from wrap("  restored:   " if replica.hypotheses else "  result:     ", replica.state)
         for number, hypothesis in enumerate(replica.hypotheses):
             yield from wrap("  or:         " if number else "  injected:   ", hypothesis.text)
             yield f"                on {hypothesis.devices[0]}: {hypothesis.command}"
@@ -170,7 +170,8 @@ def _fix(report: CaseReport, wants_all: bool) -> Iterator[str]:
 
 
 def _step(step: FixStep, text: str) -> Iterator[str]:
-    yield from wrap("  ", f"on {step.device}: {text}" if step.device else text)
+    if text or step.commands or step.persist or step.verify or step.notes:
+        yield from wrap("  ", f"on {step.device}: {text}" if step.device else text)
     for label, lines in (("apply", step.commands), ("undo", step.undo), ("persist", step.persist)):
         yield from (f"    {'' if index else label:<8}{line}" for index, line in enumerate(lines))
     yield from wrap("    verify  ", step.verify)

@@ -9,6 +9,7 @@ from itertools import combinations, zip_longest
 
 from multicast_harness._internal.engine.netns.replica.paths import Path
 from multicast_harness._internal.site.cluster import Transport
+from multicast_harness._internal.text import count
 from multicast_harness._internal.workflows.replica.daemons import Daemon
 from multicast_harness._internal.workflows.replica.kernel_state.model import (
     Change,
@@ -279,7 +280,7 @@ class Experiments:
         def heals(tried: Sequence[Suspect]) -> bool:
             self._on_progress(
                 f"probing {paths[0].sender} and {paths[0].receiver} in the replica, with {len(tried)} of "
-                f"{len(suspects)} settings reset"
+                f"{count(len(suspects), 'setting')} reset"
             )
             return not self._trials.lost(_resets([*known, *tried]), paths, hosts)
 
@@ -307,7 +308,7 @@ class Experiments:
 
     def _heals_daemon(self, suspects: Sequence[Suspect]) -> bool:
         name = self._trials.application.name
-        self._on_progress(f"running {name} in the replica, with {len(suspects) or 'no'} settings reset")
+        self._on_progress(f"running {name} in the replica, with {count(len(suspects), 'setting')} reset")
         return self._daemon.heals(_resets(suspects))
 
     def _test_fix(self, changes: Sequence[HostChange]) -> list[str]:

@@ -182,8 +182,8 @@ class _Place:
             yield self._impair(Kind.ONE_WAY_LOSS, text, (every, none), loss="100%")
         text = f"the path of {names} has a carrier, but loses all packets"
         yield self._impair(Kind.TOTAL_LOSS, text, (none, none), loss="100%")
-        for delivery in ((some, some), (some, every), (every, some)):
-            text = f"the path of {names} loses packets at random"
+        for delivery, side in (((some, some), "of"), ((some, every), "from"), ((every, some), "to")):
+            text = f"the path {side} {names} loses packets at random"
             yield self._impair(Kind.RANDOM_LOSS, text, delivery, loss="50%")
         text = f"the path of {names} drops large packets"
         yield self._impair(Kind.SIZE_LIMIT, text, (every, every), loss="100%", larger_than=500)

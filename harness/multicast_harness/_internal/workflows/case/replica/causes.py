@@ -19,6 +19,7 @@ from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
 from multicast_harness._internal.terminal import replace_unprintable
 from multicast_harness._internal.workflows.case.attribution import changed_sites
 from multicast_harness._internal.workflows.case.replica.fix_steps import remedy
+from multicast_harness._internal.workflows.case.replica.hypotheses import RESTORED_CAUSES
 from multicast_harness._internal.workflows.replica.investigation import (
     Investigation,
 )
@@ -82,7 +83,8 @@ def _site(suspect: Suspect) -> FaultSite:
 
 def superseded(cause: Cause, *, has_switches: bool) -> Cause:
     """Rank an inferred cause below the experiment, unless it concerns a part that a replica does not have."""
-    is_untested = not has_switches and any(site.switch for site in cause.sites)
+    is_on_switch = any(site.switch for site in cause.sites) and not cause.key.startswith(RESTORED_CAUSES)
+    is_untested = is_on_switch and not has_switches
     if not cause.kind.fault or cause.key.startswith("pacemaker") or is_untested:
         return cause
     if cause.kind.level is Level.CAUSE:

@@ -72,6 +72,8 @@ def _notes(investigation: Investigation) -> Iterator[str]:
             f"the fix is not verified, because state that the replica lacks may also affect {name}: "
             f"{omissions[0].location} ({omissions[0].reason}){more}"
         )
+    if isinstance(investigation.daemon, Corosync) and not investigation.runs_real_daemon:
+        yield "the fix was tested with the built-in cluster node, and not with corosync"
     for suspect in investigation.findings.latent:
         yield (
             f"on {suspect.host}, {suspect.text} did not cause this fault, but it drops traffic that {name} "

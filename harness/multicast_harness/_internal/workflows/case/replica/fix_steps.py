@@ -17,6 +17,7 @@ from multicast_harness._internal.workflows.replica.kernel_state.model import (
 
 _UNTESTED = "the replica tested the equivalent change to the running host, and not this tool or file"
 _ANY_NODE = "any quorate node"
+_WITHOUT_OWN_CHANGE = frozenset({Owner.UNKNOWN, Owner.OTHER_PROGRAM})
 
 
 def remedy(suspect: Suspect, change: Change | None = None) -> str:
@@ -27,7 +28,7 @@ def remedy(suspect: Suspect, change: Change | None = None) -> str:
         text = lasting.text
     elif change.summary and change.edits:
         text = change.summary
-    elif lasting is not None and lasting.is_needed and lasting.owner is not Owner.UNKNOWN:
+    elif lasting is not None and lasting.is_needed and lasting.owner not in _WITHOUT_OWN_CHANGE:
         text = f"on {suspect.host}, {lasting.text}"
     elif suspect.state_class is StateClass.FIREWALL:
         text = f"exempt the traffic from the responsible firewall rule on {suspect.host}"

@@ -28,13 +28,14 @@ _SUSPECTED = {
     Kind.MULTICAST_LOSS: ("snooping-without-querier", "all-multicast-filtered", "node-deaf", "node-mute"),
 }
 """The causes of the diagnosis rules that each kind of injected fault imitates."""
-_RESTORED_CAUSES = (
+RESTORED_CAUSES = (
     "no-route",
     "host-firewall-",
     "host-ignores",
     "bridge-port-blocked",
     "bridged-forward-drop",
 )
+"""The prefixes of the causes that lie in the state of a host, which a replica restores."""
 _CAPTURE = "tcpdump -ni {adapter} udp port {port}"
 _PROBE = "mcast omping {nodes}"
 _CABLE = "check the transceiver, the cable and the switch port of {place}"
@@ -79,7 +80,7 @@ def suspected_kinds(causes: Iterable[Cause]) -> list[Kind]:
 def is_refuted(cause: Cause, investigation: Investigation) -> bool:
     """Return whether a cause is in host state with which the real daemon was healthy in the replica."""
     is_tested = investigation.runs_real_daemon and not investigation.omissions
-    return is_tested and cause.key.startswith(_RESTORED_CAUSES)
+    return is_tested and cause.key.startswith(RESTORED_CAUSES)
 
 
 def list_matches(investigation: Investigation) -> Iterator[ReplicaHypothesis]:

@@ -45,9 +45,9 @@ def extra_addresses(comparison: Comparison) -> Iterator[Candidate]:
         text = (
             f"the additional address {' '.join(address.row.words[:-2])} on {link.name}{''.join(owners[:1])}"
         )
-        yield Candidate(
-            StateClass.ADDRESS, text, address.row, _removal(host, link, address), [add_address(address)]
-        )
+        commands, undo = _removal(host, link, address), [add_address(address)]
+        caution = f"first move any service, guest or container that uses {own}, for example as its gateway"
+        yield Candidate(StateClass.ADDRESS, text, address.row, commands, undo, caution=caution)
 
 
 def _delete(address: Address) -> LinuxCommand:

@@ -126,6 +126,8 @@ class Candidate:
     parts: Sequence[Row] = ()
     exceptions: Callable[[Sequence[Path]], Sequence[Change]] | None = None
     """Returns the changes that exempt only some paths from the setting."""
+    caution: str = ""
+    """An effect of the reset that a replica cannot test."""
 
 
 class Comparison:

@@ -73,7 +73,7 @@ def _parts_first(candidates: Sequence[Candidate]) -> list[Candidate]:
 
 
 def _suspect(host: Host, found: Candidate) -> Suspect:
-    instruction = ""
+    instruction = found.caution
     if found.connects:
         instruction = f"restore the link of {found.connects}: check the cable and the switch port"
     for name, number in host.routing.spare_tables.items():
