@@ -227,3 +227,18 @@ def test_spare_link_that_both_switches_describe_is_kept_as_an_assumption(drafted
     assert ["east:GigabitEthernet1/0/3", "west:GigabitEthernet1/0/3"] in network["links"]
     assert "GigabitEthernet1/0/3 on east is assumed to lead to west" in text
     assert disabled_ports(tmp_path) == []
+
+
+def test_ipv6_cluster_uses_the_port_of_the_interface_with_the_ring_address(drafted):
+    hosts, ports, nodes = {}, [], ""
+    for number in (1, 2):
+        hosts[f"n{number}__interfaces"] = (
+            f"auto eno1\niface eno1 inet static\n address 10.44.0.1{number}/24\n"
+            f"auto eno2\niface eno2 inet6 static\n address fd00:44::{number}/64\n"
+        )
+        ports += [(f"n{number} eno1", OTHER_VLAN), f"n{number} eno2"]
+        nodes += f"node {{\nname: n{number}\nnodeid: {number}\nring0_addr: fd00:44::{number}\n}}\n"
+    cluster = f"totem {{\nversion: 2\ncluster_name: c\nip_version: ipv6\n}}\nnodelist {{\n{nodes}}}\n"
+    switch = configuration(*ports, others=()).replace("interface Vlan44", "interface Vlan70")
+    _, network = drafted(cluster, sw1__cfg=switch, **hosts)
+    assert (port_of(network, "n1"), port_of(network, "n2")) == (2, 4)

@@ -37,7 +37,12 @@ from multicast_harness._internal.ingest.draft.hosts.assumptions import host_assu
 from multicast_harness._internal.ingest.draft.hosts.bridges import attach_to_bridge
 from multicast_harness._internal.ingest.draft.hosts.path import HostPath
 from multicast_harness._internal.ingest.draft.hosts.running_state import with_running_state
-from multicast_harness._internal.ingest.draft.hosts.uplinks import is_host, uplink, with_unique_names
+from multicast_harness._internal.ingest.draft.hosts.uplinks import (
+    ipv6_uplink,
+    is_host,
+    uplink,
+    with_unique_names,
+)
 from multicast_harness._internal.ingest.draft.hosts.vlan_bridges import (
     HostBridge,
     host_bridge,
@@ -212,7 +217,8 @@ class _Placement:
         self._named = named or named_nodes(devices, hosts, cluster, number, self._cables)
         subnet = subnet_of(found, number, map(address_of, self._named))
         self._ways = {
-            node_name(node): uplink(hosts, node[0], address_of(node), subnet, vlan=number)
+            node_name(node): ipv6_uplink(hosts, node[1])
+            or uplink(hosts, node[0], address_of(node), subnet, vlan=number)
             for node in self._named
         }
         self._paths = {name: HostPath(way) for name, way in self._ways.items() if way is not None}

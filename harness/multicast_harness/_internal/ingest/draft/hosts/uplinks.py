@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
-from ipaddress import IPv4Interface, ip_address
+from ipaddress import IPv4Interface, IPv6Address, ip_address
 from itertools import count
 
 from multicast_harness._internal.ingest.configs.pasted import with_host
@@ -74,6 +74,28 @@ def uplink(
             way = next(inside, None) or _towards(stacked, None if address else vlan)
             return way if way or address else _plain_uplink(host, [] if subnet else ways)
     return None
+
+
+def ipv6_uplink(hosts: Sequence[Configuration], address: str) -> Uplink | None:
+    """Return the uplink of the interface that has an IPv6 address, or None if there is no such interface.
+
+    A scenario runs the cluster over IPv4, so the uplink has that interface's IPv4 address, or none.
+    """
+    if (wanted := _parse_ipv6(address)) is None:
+        return None
+    for host in hosts:
+        for name, interface in host.device.network.interfaces.items():
+            if wanted in map(_parse_ipv6, interface.addresses or ()):
+                own = (str(own.ip) for owner, own in ipv4_addresses(host.device) if owner == name)
+                return _trace_uplink(host, name, next(own, ""))
+    return None
+
+
+def _parse_ipv6(text: str) -> IPv6Address | None:
+    try:
+        return IPv6Address(text.partition("/")[0])
+    except ValueError:
+        return None
 
 
 def _plain_uplink(host: Configuration, addressed: Sequence[Uplink]) -> Uplink | None:
