@@ -77,6 +77,11 @@ class Investigation:
         return sorted({name for path in paths for name in (path.sender, path.receiver)})
 
     @property
+    def is_ambiguous(self) -> bool:
+        """Whether the cluster fails only with assumed snooping. Other losses of multicast look the same."""
+        return bool(self.replica.queriers) and self.replica.application.cluster is not None
+
+    @property
     def runs_real_daemon(self) -> bool:
         """Whether the installed corosync or keepalived runs in the replica."""
         if isinstance(self.daemon, Corosync):

@@ -33,9 +33,10 @@ def replica_fix(
     if not findings.heals:
         remaining.append("a further fault, because the replica is not healthy after this fix")
     on_hosts = [correction for correction in findings.corrections if correction[1].on_switch is None]
+    is_certain = is_conclusive and not (investigation.omissions or investigation.is_ambiguous)
     return CaseFix(
         text=fix_text(findings.corrections),
-        is_verified=is_conclusive and findings.is_verified and not investigation.omissions,
+        is_verified=is_certain and findings.is_verified,
         tested_in="replica",
         steps=(*_switch_steps(investigation), *fix_steps(on_hosts), *_restarts(investigation)),
         notes=tuple(map(replace_unprintable, (*findings.doubts, *_notes(investigation)))),
@@ -72,6 +73,8 @@ def _notes(investigation: Investigation) -> Iterator[str]:
             f"the fix is not verified, because state that the replica lacks may also affect {name}: "
             f"{omissions[0].location} ({omissions[0].reason}){more}"
         )
+    if investigation.is_ambiguous:
+        yield "the fix is not verified, because it helps only if the switches snoop; add their configurations"
     if isinstance(investigation.daemon, Corosync) and not investigation.runs_real_daemon:
         yield "the fix was tested with the built-in cluster node, and not with corosync"
     for suspect in investigation.findings.latent:

@@ -105,9 +105,7 @@ class Replication:
         if self.investigation is None or not self.investigation.findings.causes:
             return reading
         is_reproduced = self.report.status.is_match
-        replica = self.investigation.replica
-        if replica.queriers and replica.application.cluster is not None:
-            # Snooping is only assumed, and any other loss of multicast gives the same symptom.
+        if self.investigation.is_ambiguous:
             is_reproduced &= any(cause.kind.multicast_only for cause in reading.assessment.faults)
         found = list(found_causes(self.investigation, is_reproduced=is_reproduced))
         has_switches = self.investigation.replica.network.imported is not None
