@@ -151,9 +151,12 @@ network:
     <sender>:
       on: <switch>
       linux:
+        state: <state>
         commands:
           - ip link add name <device> type bridge
           - {run: nft -f -, input: table inet <ruleset>}
+linux_states:
+  <state>: {commands: [ip link add name <shared> type bridge]}
 programs:
   <program>:
     run: [sh, -c, "echo <<output>> $<variable>; exec sleep 60", <argument>]
@@ -184,10 +187,10 @@ VALIDATED = """
     discovery except exits fast_leave_ports fenced found group groups heal heals kill_program link link_down
     link_up load longest_pause mac matrix mcfirst mesh mld_querier mld_router_ports no_unregistered_ports node
     omping on_port others partition pause pause_program port power_off power_on primary program querier
-    queries quorate receivers refused_groups repair reports reports_to restart_switch resume resume_program
-    ring root router router_ports server shutdown silence sources ssmping start_mld_querier start_program
-    start_querier starts static_groups stop_mld_querier stop_program stop_querier stops storm_control stream
-    subnet subnet6 switch tie_breaker votes
+    queries quorate receivers refused_groups repair reports reports_to restart_corosync restart_switch resume
+    resume_program ring root router router_ports server shutdown silence sources ssmping start_mld_querier
+    start_program start_querier starts static_groups stop_mld_querier stop_program stop_querier stops
+    storm_control stream subnet subnet6 switch tie_breaker votes
 """
 """Keys that take an address, a number, a date, or a name that is defined by another key."""
 PLACEHOLDER = re.compile(r"<<(\w+)>>|<(\w+)>")
