@@ -97,7 +97,7 @@ def _candidates(failing: Forecast, *, is_stall: bool) -> Iterator[Data]:
         stalled: Data = check | {"since": duration(SETTLED_S), "longest_pause": {"at_least": _MIN_PAUSE}}
         if is_stall:
             yield stalled
-        if any(view.is_degraded(symptom.size) for view in symptom.views.values()):
+        if symptom.is_split:
             if not cluster.transport.needs_multicast and all(
                 len(seen) == 1 for seen in failing.seen.values()
             ):

@@ -162,7 +162,7 @@ def _history(timeline: Timeline, observed: Symptom) -> str:
 
 def _state(observed: Symptom) -> str:
     """Describe the observed memberships. Include the link states only if the cluster has not split."""
-    is_split = any(view.is_degraded(observed.size) for view in observed.views.values())
+    is_split = observed.is_split
     text = (replace(observed, links={}, directions={}, is_stalled=False) if is_split else observed).describe()
     views = observed.views.values()
     if not is_split or observed.stopped or not all(view.members for view in views):

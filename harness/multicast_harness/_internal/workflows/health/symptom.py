@@ -71,9 +71,14 @@ class Symptom:
     """The nodes on which corosync was not scheduled during the current incident."""
 
     @property
+    def is_split(self) -> bool:
+        """Whether any node has lost a member or quorum."""
+        return any(view.is_degraded(self.size) for view in self.views.values())
+
+    @property
     def has_cluster_fault(self) -> bool:
         """Whether any node has lost a member, quorum or a link."""
-        return any(view.is_degraded(self.size) for view in self.views.values()) or any(self.links.values())
+        return self.is_split or any(self.links.values())
 
     @property
     def is_faulty(self) -> bool:

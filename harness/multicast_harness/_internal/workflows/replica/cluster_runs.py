@@ -171,8 +171,7 @@ class ClusterRuns:
         """Start a run unless it has been started, and return its key."""
         job = (
             scenario.onset,
-            fix and tuple(fix),
-            fix is None,
+            None if fix is None else tuple(fix),
             restarts,
             self.why_built_in,
             bool(self.replica.queriers),
@@ -183,8 +182,9 @@ class ClusterRuns:
             sections = scenario.sections(fix, restarts=restarts)
             plan = plan_of(sections, FAULT if fix is None else FIX, self._folder / key)
             self._keys[job] = key
-            request = RunRequest(plan=plan, backend=self._backend, parent=self._folder / key)
-            request = replace(request, time_limit_s=self._budget.left_s)
+            request = RunRequest(
+                plan=plan, backend=self._backend, parent=self._folder / key, time_limit_s=self._budget.left_s
+            )
             self._runs.submit(key, request)
         return self._keys[job]
 

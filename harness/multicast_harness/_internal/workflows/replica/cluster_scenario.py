@@ -81,8 +81,7 @@ class ClusterScenario:
         """The time at which the fault variant ends, and at which the fix is applied."""
         # After IGMP works again, the memberships return with the next query.
         self.recovered_s = self.observed_s + max(_NEIGHBOUR_EXPIRY_S, self._expiry_s // 2) + self.stable_s
-        self._restart_s = self._start_s
-        self.restarted_s = self.recovered_s + len(application.daemon_hosts) * self._restart_s + self.stable_s
+        self.restarted_s = self.recovered_s + len(application.daemon_hosts) * self._start_s + self.stable_s
 
     def sections(self, fix: Sequence[HostChange] | None = None, *, restarts: bool = True) -> Section:
         """Return the scenario without expectations. It has the variant ``fix`` if a ``fix`` is given."""
@@ -162,7 +161,7 @@ class ClusterScenario:
         yield from _at(self.observed_s + 1, states.apply(fix, "fixed"))
         yield from _at(self.observed_s + 1, self.onset.injection.removal if self.onset.injection else ())
         for index, node in enumerate(self._replica.application.daemon_hosts if restarts else ()):
-            yield from _at(self.recovered_s + 1 + index * self._restart_s, [{"restart_corosync": node}])
+            yield from _at(self.recovered_s + 1 + index * self._start_s, [{"restart_corosync": node}])
 
 
 def injection_duration_s(replica: SiteReplica) -> int:

@@ -11,7 +11,7 @@ from multicast_harness._internal.engine.netns.replica.paths import Path
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.scenario.sections.network import Network
 from multicast_harness._internal.scenario.values import LARGEST_MTU
-from multicast_harness._internal.workflows.replica.application import Application
+from multicast_harness._internal.workflows.replica.application import QUORUM_DEVICE_LINK, Application
 from multicast_harness._internal.workflows.replica.imported_switches import Attachment, ImportedSwitches
 from multicast_harness._internal.workflows.replica.interface_stacks import adapters_of, owners_of, vlan_tag
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostState
@@ -195,7 +195,7 @@ class ReplicaNetwork:
             for link, address in known.items():
                 yield name, link, address
         if (server := self._application.quorum_server) is not None:
-            yield server.name, -1, server.address
+            yield server.name, QUORUM_DEVICE_LINK, server.address
 
     def _link_stand_ins(self) -> None:
         """Connect the stand-in router to the imported switches."""

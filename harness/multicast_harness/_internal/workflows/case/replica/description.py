@@ -31,8 +31,7 @@ def describe_replica(investigation: Investigation) -> str:
 def describe_run(run: FaultRun) -> str:
     """Describe the state of a cluster at the end of a run."""
     symptom = run.health.symptom
-    is_split = any(view.is_degraded(symptom.size) for view in symptom.views.values())
-    return replace(symptom, links={} if is_split else symptom.links, directions={}).describe()
+    return replace(symptom, links={} if symptom.is_split else symptom.links, directions={}).describe()
 
 
 def describe_parts(investigation: Investigation) -> str:
