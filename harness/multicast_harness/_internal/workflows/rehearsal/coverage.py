@@ -8,6 +8,7 @@ from dataclasses import replace
 from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
 from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
+from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.corosync_keys import ChangeEffect, Trait, has_trait
 from multicast_harness._internal.text import abbreviate
@@ -17,7 +18,6 @@ from multicast_harness._internal.workflows.rollout.gate import Result
 from multicast_harness._internal.workflows.rollout.hosts.cluster_lines import is_snooping_change
 from multicast_harness._internal.workflows.rollout.line_diff import Change, Unverified, changed_settings
 from multicast_harness._internal.workflows.rollout.needs.catalogue import list_needs
-from multicast_harness._internal.workflows.rollout.needs.hosts import Host
 from multicast_harness._internal.workflows.rollout.needs.state import SiteState, link_addresses
 from multicast_harness._internal.workflows.rollout.ordering.differences import switch_differs
 from multicast_harness._internal.workflows.rollout.ordering.steps import Action, Transition

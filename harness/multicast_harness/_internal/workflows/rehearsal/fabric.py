@@ -11,12 +11,12 @@ import re
 from collections.abc import Hashable, Iterable, Iterator
 from dataclasses import replace
 
+from multicast_harness._internal.ingest.draft.site_network.hosts import Bundling
+from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.site.devices import AclEntry
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 from multicast_harness._internal.workflows.rehearsal.links import VETH_PEER, Link, LinkTable
-from multicast_harness._internal.workflows.rollout.needs.hosts import Bundling
 from multicast_harness._internal.workflows.rollout.needs.switching import ActivePort, Switching
-from multicast_harness._internal.workflows.rollout.needs.wiring import Card
 
 MAX_MTU = 16000
 _MAX_NAME_LENGTH = 15

@@ -6,11 +6,11 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.ingest.draft.bonds import kernel_mode
+from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.site.attachments import OVS
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.hosts import HostInterface
 from multicast_harness._internal.workflows.rehearsal.links import Link, LinkTable
-from multicast_harness._internal.workflows.rollout.needs.hosts import Host
 
 _SUPPORTED = frozenset({"", "veth", "bond", "bridge", "vlan"})
 """The kinds of interfaces that a replica builds. A container's veth interface becomes a card."""

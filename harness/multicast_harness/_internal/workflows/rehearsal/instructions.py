@@ -7,11 +7,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from difflib import unified_diff
 
+from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.scenario.cluster_config.editing import resolved_text
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.workflows.rehearsal.switch_commands import switch_commands
 from multicast_harness._internal.workflows.rollout.line_diff import changed_settings
-from multicast_harness._internal.workflows.rollout.needs.hosts import Host
 from multicast_harness._internal.workflows.rollout.needs.state import SiteState
 from multicast_harness._internal.workflows.rollout.ordering.steps import Action, Operation, Transition
 

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.ingest.node_firewalls import (
     NodeFirewall,
     compile_node_firewall,
@@ -33,7 +34,6 @@ from multicast_harness._internal.workflows.replica.kernel_state.daemon_files imp
 from multicast_harness._internal.workflows.replica.linux_states import Section, format_commands
 from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment
 from multicast_harness._internal.workflows.rollout.needs.state import SiteState, parse_address
-from multicast_harness._internal.workflows.rollout.needs.wiring import Card
 from multicast_harness._internal.workflows.rollout.ordering.steps import Action
 from multicast_harness._internal.workflows.scenario_data import BlockList, OneLine
 from multicast_harness._internal.workflows.trial import duration

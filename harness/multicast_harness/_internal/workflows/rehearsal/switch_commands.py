@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.secrets import HIDDEN
 from multicast_harness._internal.workflows.rollout.line_diff import Change, changed_settings
-from multicast_harness._internal.workflows.rollout.needs.switches import Switch
 
 _CISCO_STYLE = frozenset({"cisco-ios", "cisco-nxos", "arista-eos"})
 _LAG_PREFIX = "interface port-channel"

@@ -9,6 +9,8 @@ from ipaddress import IPv4Address
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
+from multicast_harness._internal.ingest.draft.site_network.hosts import Host, OwnAddress
+from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP, Direction, Packet
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.names import match_device_name
@@ -17,9 +19,7 @@ from multicast_harness._internal.workflows.rollout.losses import ConnectivityLos
 from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment
 from multicast_harness._internal.workflows.rollout.needs.catalogue import NeedKind
 from multicast_harness._internal.workflows.rollout.needs.delivery import CLIENT_PORT, Health
-from multicast_harness._internal.workflows.rollout.needs.hosts import Host, OwnAddress
 from multicast_harness._internal.workflows.rollout.needs.state import SiteState, parse_address
-from multicast_harness._internal.workflows.rollout.needs.wiring import Card
 from multicast_harness._internal.workflows.rollout.needs_check import NeedsCheck
 
 Finding = Unverified | Assumption | ConnectivityLoss

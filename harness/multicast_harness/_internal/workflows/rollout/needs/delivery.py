@@ -7,6 +7,8 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from itertools import pairwise
 
+from multicast_harness._internal.ingest.draft.site_network.hosts import Bundling, Exit, Host
+from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.ingest.node_firewalls import NodeFirewall
 from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.net.protocols.firewall.packet import (
@@ -19,9 +21,7 @@ from multicast_harness._internal.net.protocols.firewall.packet import (
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.access_lists import denies
 from multicast_harness._internal.site.hosts import TUNNELS
-from multicast_harness._internal.workflows.rollout.needs.hosts import Bundling, Exit, Host
 from multicast_harness._internal.workflows.rollout.needs.switching import ActivePort, Segment, Switching
-from multicast_harness._internal.workflows.rollout.needs.wiring import Card
 
 CLIENT_PORT = 49152
 _HOPS, _SMALL_PACKET = 64, 100

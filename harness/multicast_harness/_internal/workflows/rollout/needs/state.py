@@ -8,6 +8,9 @@ from functools import cached_property, lru_cache
 from ipaddress import ip_address
 
 from multicast_harness._internal.ingest.draft.nodes import node_name
+from multicast_harness._internal.ingest.draft.site_network.hosts import Host
+from multicast_harness._internal.ingest.draft.site_network.switches import Switch
+from multicast_harness._internal.ingest.draft.site_network.wiring import Cable, Card, SwitchLink
 from multicast_harness._internal.ingest.node_firewalls import (
     FirewallFiles,
     NodeFirewall,
@@ -17,10 +20,7 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.ceph import CephConfig
 from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Transport
 from multicast_harness._internal.workflows.rollout.needs.flows import NamedFlow
-from multicast_harness._internal.workflows.rollout.needs.hosts import Host
-from multicast_harness._internal.workflows.rollout.needs.switches import Switch
 from multicast_harness._internal.workflows.rollout.needs.switching import Layout, Outage, Switching
-from multicast_harness._internal.workflows.rollout.needs.wiring import Cable, Card, SwitchLink
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

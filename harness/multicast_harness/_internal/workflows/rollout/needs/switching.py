@@ -14,21 +14,21 @@ from typing import NamedTuple
 import networkx as nx
 
 from multicast_harness._internal.ingest.draft.hosts.uplinks import ipv4_addresses
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.scenario.values import LARGEST_MTU
-from multicast_harness._internal.site.devices import STANDARD_MTU, AclEntry, Port
-from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
-from multicast_harness._internal.site.port_trees import port_tree
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
-from multicast_harness._internal.workflows.rollout.needs.hosts import Bundling, Host, Uplink
-from multicast_harness._internal.workflows.rollout.needs.switches import Switch
-from multicast_harness._internal.workflows.rollout.needs.wiring import (
+from multicast_harness._internal.ingest.draft.site_network.hosts import Bundling, Host, Uplink
+from multicast_harness._internal.ingest.draft.site_network.switches import Switch
+from multicast_harness._internal.ingest.draft.site_network.wiring import (
     STAND_IN,
     Cable,
     Card,
     SwitchLink,
     lag_bundling,
 )
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.scenario.values import LARGEST_MTU
+from multicast_harness._internal.site.devices import STANDARD_MTU, AclEntry, Port
+from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
+from multicast_harness._internal.site.port_trees import port_tree
+from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 
 _AUTO_EDGE_S = 3.0
 """The time after which a rapid spanning tree treats a port without BPDUs as an edge port (IEEE 802.1D)."""

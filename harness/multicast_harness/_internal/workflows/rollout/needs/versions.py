@@ -13,6 +13,9 @@ from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.fencing import guess_fencing
 from multicast_harness._internal.ingest.draft.hosts.uplinks import possible_host_names
 from multicast_harness._internal.ingest.draft.progress import named_switches
+from multicast_harness._internal.ingest.draft.site_network.hosts import Host, create_stand_in
+from multicast_harness._internal.ingest.draft.site_network.switches import Switch
+from multicast_harness._internal.ingest.draft.site_network.wiring import Card, Wiring
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.node_firewalls import SiteFirewalls
 from multicast_harness._internal.net.wire.membership import Address
@@ -25,7 +28,6 @@ from multicast_harness._internal.text import abbreviate
 from multicast_harness._internal.workflows.rollout.hosts.card_names import renamed_cards
 from multicast_harness._internal.workflows.rollout.hosts.state import inactive_interfaces
 from multicast_harness._internal.workflows.rollout.needs.flows import NamedFlow
-from multicast_harness._internal.workflows.rollout.needs.hosts import Host, create_stand_in
 from multicast_harness._internal.workflows.rollout.needs.state import (
     Setting,
     SharedAddress,
@@ -34,9 +36,7 @@ from multicast_harness._internal.workflows.rollout.needs.state import (
     link_addresses,
     parse_address,
 )
-from multicast_harness._internal.workflows.rollout.needs.switches import Switch
 from multicast_harness._internal.workflows.rollout.needs.switching import reachable_vlans
-from multicast_harness._internal.workflows.rollout.needs.wiring import Card, Wiring
 
 ROUTER = "gateway"
 """The name of the stand-in that has the nodes' gateway addresses, and all needed addresses behind them."""

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from multicast_harness._internal.ingest.draft.site_network.hosts import Host
+from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.site.devices import Port, vlan_subject
 from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
 from multicast_harness._internal.workflows.rollout.line_diff import changed_settings
-from multicast_harness._internal.workflows.rollout.needs.hosts import Host
 from multicast_harness._internal.workflows.rollout.needs.state import SiteState
-from multicast_harness._internal.workflows.rollout.needs.switches import Switch
 
 
 def network_differs(state: SiteState, goal: SiteState, name: str) -> bool:

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterator
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.workflows.rollout.needs.hosts import Bundling, Host
+from multicast_harness._internal.ingest.draft.site_network.hosts import Bundling, Host
+from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.workflows.rollout.needs.state import SiteState
 from multicast_harness._internal.workflows.rollout.needs.switching import Outage, PortKey
-from multicast_harness._internal.workflows.rollout.needs.wiring import Card
 from multicast_harness._internal.workflows.rollout.ordering.steps import Transition
 
 LINK_RESTART_S = 2.0

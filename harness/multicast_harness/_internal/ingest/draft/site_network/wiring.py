@@ -13,6 +13,8 @@ from typing import NamedTuple
 
 from multicast_harness._internal.ingest.draft.cables import SwitchCables, mlag_peers
 from multicast_harness._internal.ingest.draft.hosts.uplinks import ipv4_addresses
+from multicast_harness._internal.ingest.draft.site_network.hosts import Bundling, Host, Uplink
+from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.cabling import Cabling, Candidate, for_interface
 from multicast_harness._internal.site.descriptions import Certainty, contains_name
@@ -22,8 +24,6 @@ from multicast_harness._internal.site.neighbours import Neighbour, discover_link
 from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
-from multicast_harness._internal.workflows.rollout.needs.hosts import Bundling, Host, Uplink
-from multicast_harness._internal.workflows.rollout.needs.switches import Switch
 
 STAND_IN = "stand-in"
 """The name of the switch that connects the cards of a subnet in which no port is known."""
