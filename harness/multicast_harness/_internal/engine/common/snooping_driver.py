@@ -236,6 +236,10 @@ class SnoopingDriver(ABC):
         plane.take(behaviour)
         self._carry_out(dialect, plane.machine.reconfigure(self._scaled(behaviour), now), now)
 
+    def set_filters(self, switch: PlanSwitch) -> None:
+        """Replace the filters that apply to the IGMP and MLD messages that the switch forwards."""
+        self._filters = _forwarding_filters(switch)
+
     def port_changed(self, port: str, *, up: bool) -> None:
         """Handle a switch port going down or coming up.
 

@@ -13,6 +13,7 @@ from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness._internal.plan.types.devices import HostCommand
+from multicast_harness._internal.plan.types.live_ports import LivePort
 from multicast_harness._internal.plan.types.model import (
     Action,
     ActionKind,
@@ -21,6 +22,7 @@ from multicast_harness._internal.plan.types.model import (
     ImpairedEnd,
     Plan,
     PlanStream,
+    PlanSwitch,
 )
 from multicast_harness._internal.plan.types.partitions import Partition
 
@@ -30,6 +32,12 @@ class Network(Protocol):
 
     def configure(self, switch: str, *behaviours: SnoopingConfig) -> None:
         """Change a switch's IGMP and MLD settings. Unchanged settings are not reapplied."""
+
+    def reconfigure(self, switches: Sequence[PlanSwitch], live_ports: Sequence[LivePort]) -> None:
+        """Replace the MTUs and filters of all switches, and all live ports.
+
+        Impairments, partitions, snooping state and the state of the links between switches do not change.
+        """
 
     def set_querier(self, host: str, dialect: Dialect, *, on: bool) -> None:
         """Start or stop a host's querier."""
@@ -110,6 +118,8 @@ class Timeline:
         match action.kind:
             case ActionKind.CONFIGURE | ActionKind.START_QUERIER | ActionKind.STOP_QUERIER:
                 self._configure(action)
+            case ActionKind.RECONFIGURE:
+                network.reconfigure(action.switches, action.live_ports)
             case ActionKind.LINK_DOWN | ActionKind.LINK_UP:
                 network.set_cable(action.ends, up=action.kind is ActionKind.LINK_UP)
             case ActionKind.SILENCE | ActionKind.RESTORE | ActionKind.IMPAIR | ActionKind.REPAIR:

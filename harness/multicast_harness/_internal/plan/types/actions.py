@@ -11,7 +11,14 @@ from multicast_harness._internal.net.protocols.snooping_config import SnoopingCo
 from multicast_harness._internal.net.wire.membership import Address, Message
 from multicast_harness._internal.net.wire.pim import Hello
 from multicast_harness._internal.plan.types.by_protocol import NEITHER, ByProtocol
-from multicast_harness._internal.plan.types.devices import End, HostCommand, HostFiles, ImpairedEnd
+from multicast_harness._internal.plan.types.devices import (
+    End,
+    HostCommand,
+    HostFiles,
+    ImpairedEnd,
+    PlanSwitch,
+)
+from multicast_harness._internal.plan.types.live_ports import LivePort
 from multicast_harness._internal.plan.types.optional import optional
 from multicast_harness._internal.plan.types.partitions import Partition
 from multicast_harness._internal.plan.types.programs import ProgramControl
@@ -55,6 +62,7 @@ class ActionKind(Enum):
     POWER_ON = "power on"
     CONTROL_PROGRAM = "control program"
     LINUX = "linux"
+    RECONFIGURE = "reconfigure"
 
 
 COROSYNC_ACTIONS = {
@@ -114,6 +122,9 @@ class Action:
     ``kind``:
 
     - CONFIGURE: ``behaviour`` replaces the whole configuration of the switch ``target``.
+    - RECONFIGURE: a ``configure`` step takes effect. ``switches`` holds all switches of the plan with their
+      new MTUs and filters, and ``live_ports`` holds all live ports. Separate actions change the state of
+      links and the snooping settings.
     - START/STOP_QUERIER: the switch or host ``target`` starts or stops its querier for ``dialect``. For a
       switch, ``behaviour`` is the resulting configuration.
     - LINK_DOWN/UP: ``ends`` holds both ends of the link, or is empty if the spanning tree blocks it anyway.
@@ -157,6 +168,8 @@ class Action:
     partitions: tuple[Partition, ...] = optional(())
     commands: tuple[HostCommand, ...] = optional(())
     files: HostFiles = optional(())  # noqa: RUF009  declares a field
+    switches: tuple[PlanSwitch, ...] = optional(())
+    live_ports: tuple[LivePort, ...] = optional(())
     is_unplanned: bool = optional(False)
     """Whether the action belongs to a reset or the following boot, instead of a timeline step."""
     block: PortBlock | None = optional(None)  # noqa: RUF009  declares a field

@@ -122,10 +122,16 @@ class PlanSwitch:
 
     A frame must pass every filter.
     """
+    is_pass_through: bool = optional(False)
+    """Whether the device connects a host that a ``configure`` step moves to another port or VLAN.
+
+    The device has one link for each place of the host, of which at most one is up. Like a bond, it has no
+    snooping tables, but none of its links is on standby.
+    """
 
     @property
     def is_bond(self) -> bool:
-        """Whether the device is a bond.
+        """Whether the device is a bond or a pass-through device.
 
         A bond forwards frames between a node and its member links, and has no snooping tables.
         """
