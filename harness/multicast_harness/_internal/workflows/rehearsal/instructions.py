@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from difflib import unified_diff
 
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
+from multicast_harness._internal.ingest.node_firewalls import FirewallFiles
 from multicast_harness._internal.scenario.cluster_config.editing import resolved_text
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.workflows.rehearsal.switch_commands import switch_commands
@@ -194,22 +195,58 @@ def _activation(old: Host | None, new: Host, platform: str, changed: Sequence[st
 
 
 def _firewall(before: SiteState, after: SiteState, node: str) -> Iterator[str]:
-    old, new = (state.firewalls.get(node) if node else state.shared_firewall for state in (before, after))
-    paths = dict(new.files) if new else {}
-    yield from (
-        f"# install {source} as {path}" if path else f"# install {source}" for path, source in paths.items()
-    )
-    yield from (
-        f"# remove {path or source}" for path, source in (old.files if old else ()) if path not in paths
-    )
-    tool = next((files.tool for files in (new, old) if files), "")
-    if tool in _FIREWALL_RELOADS:
-        yield _FIREWALL_RELOADS[tool]
-    elif new is None:
-        yield "nft flush ruleset"
+    if node:
+        old, new = before.firewalls.get(node), after.firewalls.get(node)
     else:
-        loader = "nft -f" if tool == "nft" else "iptables-restore <"
-        yield from (f"{loader} {shlex.quote(path or source)}" for path, source in new.files)
+        old, new = before.shared_firewall, after.shared_firewall
+    present = new or old
+    if present is None:
+        yield "# nothing changes, because the input has no firewall files for this step"
+        return
+
+    paths = dict(new.files) if new else {}
+    for path, source in paths.items():
+        yield f"# install {source} as {path}" if path else f"# install {source}"
+    old_files = old.files if old else ()
+    for path, source in old_files:
+        if path not in paths:
+            yield f"# remove {path or source}"
+
+    if present.tool in _FIREWALL_RELOADS:
+        yield _FIREWALL_RELOADS[present.tool]
+        return
+    if new is not None:
+        yield from _load_rules(new)
+    if old is not None:
+        yield from _unload_tables(old, new)
+
+
+def _load_rules(firewall: FirewallFiles) -> Iterator[str]:
+    """Yield a command for each rule file, with the tool of the file's address family."""
+    tools = {table.source: table.tool for table in firewall.tables}
+    for path, source in firewall.files:
+        tool = tools[source]
+        loader = "nft -f" if tool == "nft" else f"{tool}-restore <"
+        yield f"{loader} {shlex.quote(path or source)}"
+
+
+def _unload_tables(old: FirewallFiles, new: FirewallFiles | None) -> Iterator[str]:
+    """Yield the commands that remove the tables which only ``old`` has. The host may have further tables."""
+    remaining = {(table.tool, table.key) for table in new.tables} if new else set()
+    for table in old.tables:
+        if (table.tool, table.key) in remaining:
+            continue
+        family, name = map(shlex.quote, table.key)
+        if table.tool == "nft":
+            # A new file that begins with "flush ruleset" has already deleted the table.
+            yield f"nft add table {family} {name} && nft delete table {family} {name}"
+            continue
+        # The policies come first, because a chain that drops by default would drop everything once flushed.
+        for chain_name, chain in table.chains.items():
+            if chain.hook:
+                yield f"{table.tool} -t {name} -P {shlex.quote(chain_name)} ACCEPT"
+        yield f"{table.tool} -t {name} -F"
+        yield f"{table.tool} -t {name} -X"
 
 
 def _corosync_conf(operation: Operation, before: SiteState, after: SiteState) -> Iterator[str]:
