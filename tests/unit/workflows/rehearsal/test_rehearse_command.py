@@ -89,3 +89,13 @@ def test_restart_of_a_host_that_may_be_a_hypervisor_is_not_rehearsed():
     result = rehearse("running", step=["restart kvm1"], lab=False)
 
     assert str(interfaces) in [item.file for item in result.unapplied]
+
+
+def test_switch_step_of_a_multicast_cluster_is_not_rehearsed():
+    config = Path("running/corosync.conf")
+    text = config.read_text(encoding="utf-8").replace("secauth: on", "secauth: off")
+    config.write_text(text.replace("totem {", "totem {\n  transport: udp"), encoding="utf-8")
+
+    result = rehearse("running", step=["restart oak"], lab=False)
+
+    assert str(config) in [item.file for item in result.unapplied]

@@ -96,6 +96,7 @@ def run_rehearsal(request: Request, on_progress: Callable[[str], None]) -> Rehea
         if request.rollback:
             outcome.rollbacks = rehearser.rehearse_rollbacks(outcome.offered or outcome.main)
     unapplied += _unapplied(outcome, parser, request.source)
+    unapplied += _multicast_switch_steps(outcome.main, request.source)
     return Rehearsal(
         outcome=outcome,
         end_state=request.end_state,
@@ -154,6 +155,22 @@ def _unapplied(outcome: Outcome, parser: StepParser, source: str) -> Iterator[Un
             )
     yield from coverage.guessed_ports(trial.procedure.transitions, source)
     yield from coverage.unrelated_hosts(trial.procedure.transitions, (parser.old, parser.new))
+
+
+def _multicast_switch_steps(trial: Trial, source: str) -> Iterator[Unverified]:
+    """Yield a finding for each step that changes or restarts a switch of a multicast cluster."""
+    for number, transition in enumerate(trial.procedure.transitions, 1):
+        before, after = transition.before, transition.after
+        configs = (*before.files.values(), *after.files.values())
+        if not any(config.transport.needs_multicast for config in configs):
+            continue
+        devices = transition.step.devices(Action.SWITCH, Action.POWER_OFF, Action.POWER_ON)
+        if any(name in before.switches or name in after.switches for name in devices):
+            reason = (
+                f'step {number}, "{transition.step.text}", may interrupt multicast, and the switches of the '
+                "replica do not snoop"
+            )
+            yield Unverified(file=source, reason=reason)
 
 
 def _is_resolved_names(entry: Assumption) -> bool:
