@@ -390,7 +390,7 @@ class PortState:
     """The observed state of a port that runs LACP or a spanning tree protocol in a lab.
 
     ``state`` is the value of a ``PortStatus``. ``member`` is the adapter, if the record is about one member
-    link of a port-channel.
+    link of a port-channel, or a VLAN such as ``sw1.20`` that blocks while the port's other VLANs forward.
     """
 
     at_s: float

@@ -17,6 +17,7 @@ from multicast_harness._internal.plan.topology.physical_links import PhysicalLin
 from multicast_harness._internal.plan.topology.port_channels import LogicalLink, channel_mode
 from multicast_harness._internal.plan.topology.switch_ends import Chassis, HostEnd, SwitchEnd
 from multicast_harness._internal.scenario.model import Scenario
+from multicast_harness._internal.scenario.sections.bonds import LacpRate
 from multicast_harness._internal.scenario.sections.links import SpanningTree
 from multicast_harness._internal.scenario.sections.switch_ports import ALL_VLANS, DEFAULT_VLAN
 from multicast_harness._internal.scenario.sections.switch_tree import host_port_delay_s
@@ -24,7 +25,12 @@ from multicast_harness._internal.site.link_rules import UNTAGGED
 
 _HASH = "{} distributes frames with the layer2+3 hash of Linux, but a real switch may use a different hash"
 _MLAG = (
-    "an MLAG port-channel forwards through {}; of its settings on {}, only the state and VLANs are evaluated"
+    "an MLAG port-channel forwards through {}; of its settings on {}, only the state, LACP mode, VLANs and "
+    "MTU are evaluated, and the port carries only the VLANs and frame sizes that all enabled members carry"
+)
+_SPLIT_MLAG = (
+    "only one of {} and {} runs LACP, so they are simulated as separate ports; a real MLAG pair may suspend "
+    "one of them, or send frames to a member that the host does not use"
 )
 
 
@@ -38,6 +44,11 @@ class LiveGroup:
 
     end: SwitchEnd
     adapters: tuple[LogicalLink, ...]
+    enabled: tuple[LogicalLink, ...]
+    """The adapters whose settings apply: those whose ports are not shut down, or else all of them."""
+    lacp: str
+    """The mode of a port-channel: active, passive or off. It is empty for a single port."""
+    is_fast: bool
     addresses: tuple[LogicalLink, ...]
     domains: Mapping[int, Domain]
     """The broadcast domain of each VLAN tag that the port carries."""
@@ -65,6 +76,7 @@ class LiveLinkFinder:
     def __init__(self, scenario: Scenario, origin: Scenario, names: Names, errors: ErrorCollector) -> None:
         self._errors = errors
         self._steps = origin.timeline
+        self._is_reconfigured = any(step.action == "configure" for step in origin.timeline)
         tree = scenario.network.spanning_tree
         self._is_native = isinstance(tree, SpanningTree) and tree.native
         changed: set[str] = set()
@@ -93,7 +105,8 @@ class LiveLinkFinder:
                 tags.add(link.a.tag)
         for sharing in by_port.values():
             if self._is_live(sharing):
-                yield self._group(sharing, sorted({UNTAGGED, *tags}))
+                for part in self._split_by_protocol(sharing):
+                    yield self._group(part, sorted({UNTAGGED, *tags}))
             else:
                 self._reject_tags(sharing)
 
@@ -105,14 +118,14 @@ class LiveLinkFinder:
         if len(interfaces) < len(links) or len(set(map(_owner, interfaces))) > 1:
             return False
         end = links[0].b
-        if _is_managed(interfaces[0]):
-            # The lab configures a tagged interface in place of a VLAN device, so its frames have no tag.
-            if any(host_end(link).tag for link in links):
-                return False
-            if end.port.members:
-                return len(links) > 1
-        elif end.port.members:
-            return bool(end.member)
+        is_managed = _is_managed(interfaces[0])
+        # The lab configures a tagged interface in place of a VLAN device, so its frames have no tag.
+        if is_managed and any(host_end(link).tag for link in links):
+            return False
+        if self._is_reconfigured:  # any port can become a trunk or a member of a port-channel
+            return True
+        if end.port.members:
+            return len(links) > 1 if is_managed else bool(end.member)
         is_trunk = end.port.mode == "trunk" or not end.chassis.written.vlan_aware
         return is_trunk or self._delay_s(end) > 0
 
@@ -129,6 +142,21 @@ class LiveLinkFinder:
                 )
                 self._errors.add((*interface.loc, "tagged"), message, key=True)
 
+    def _split_by_protocol(self, links: Sequence[PhysicalLink]) -> list[Sequence[PhysicalLink]]:
+        """Return the links of each peer separately if an MLAG port-channel runs LACP on only one peer."""
+        enabled = [link.b for link in links if link.b.member and link.b.shutdown(link.b.member) is None]
+        static = [end for end in enabled if channel_mode(end) == "off"]
+        negotiating = [end for end in enabled if channel_mode(end) != "off"]
+        if not static or not negotiating:
+            return [links]
+        end = static[0]
+        reason = _SPLIT_MLAG.format(end.title, negotiating[0].title)
+        loc = (*end.chassis.loc, "ports", end.name, "lacp")
+        self._errors.assume(loc, AssumptionCode.MLAG_SIMPLIFIED, reason, line=end.port.lines.get("lacp", ""))
+        own = [link for link in links if link.b.chassis is end.chassis]
+        others = [link for link in links if link.b.chassis is not end.chassis]
+        return [own, others]
+
     def _group(self, links: Sequence[PhysicalLink], tags: Sequence[int]) -> LiveGroup:
         adapters: dict[tuple[str, str], PhysicalLink] = {}
         addresses: list[PhysicalLink] = []
@@ -143,12 +171,18 @@ class LiveLinkFinder:
         ordered = sorted(adapters.values() or addresses[:1], key=lambda link: link.b.chassis.name in failing)
         self._assume(ordered)
         logical = tuple(map(_separate, ordered))
+        enabled = tuple(link for link in logical if link.up) or logical
+        settings = [link.link.b for link in enabled]
+        modes = [channel_mode(end) for end in settings]
         return LiveGroup(
             end=ordered[0].b,
             adapters=logical,
+            enabled=enabled,
+            lacp="active" if "active" in modes else modes[0],
+            is_fast=settings[0].port.lacp_rate is LacpRate.FAST,
             addresses=tuple(_separate(link) for link in addresses if link not in ordered),
-            domains=_domains(logical, tags),
-            forward_delay_s=self._delay_s(ordered[0].b),
+            domains=_domains(enabled, tags, ordered[0].b.chassis),
+            forward_delay_s=max(map(self._delay_s, settings)),
             is_managed=_is_managed(self._interfaces[host_end(links[0]).name]),
         )
 
@@ -176,9 +210,6 @@ class LiveLinkFinder:
             reason = _MLAG.format(first.chassis.name, other.chassis.name)
             line = first.port.lines.get("mlag", "")
             self._errors.assume((*loc, "mlag"), AssumptionCode.MLAG_PORT, reason, line=line)
-            if channel_mode(other) != channel_mode(first):
-                message = f"{first.title} and {other.title} have different LACP modes, which is not supported"
-                self._errors.add((*loc, "lacp"), f'{message} for a host with "linux" commands')
 
 
 def _owner(interface: NodeInterface) -> str:
@@ -200,12 +231,26 @@ def _separate(link: PhysicalLink) -> LogicalLink:
     return LogicalLink(link=link, members=((link.a, end),), up=shutdown is None, shutdown=shutdown)
 
 
-def _domains(adapters: Sequence[LogicalLink], tags: Collection[int]) -> dict[int, Domain]:
-    """Return the broadcast domain of each of the ``tags`` that all switches of a port carry."""
+def _domains(adapters: Sequence[LogicalLink], tags: Collection[int], preferred: Chassis) -> dict[int, Domain]:
+    """Return the broadcast domain of each of the ``tags`` that the switches of all ``adapters`` carry.
+
+    A VLAN stays on the ``preferred`` MLAG peer while the members on that peer are shut down. The port thus
+    keeps its snooping entries, which a real pair synchronises.
+    """
     whole = replace(adapters[0], members=tuple(link.members[0] for link in adapters))
     found: dict[int, Domain] = {}
     for tag in tags:
         domain, fault = attach_host(whole, replace(host_end(whole), tag=tag))
+        if domain[0] is not preferred and _is_active(preferred, domain[1]):
+            domain = preferred, domain[1]
         if fault is None and domain not in found.values():
             found[tag] = domain
     return found
+
+
+def _is_active(chassis: Chassis, vlan: int | None) -> bool:
+    """Return whether a switch has a broadcast domain, and has not suspended it."""
+    if vlan is None or not chassis.has_vlans:
+        return vlan is None and not chassis.has_vlans
+    entry = (chassis.written.vlans or {}).get(vlan)
+    return chassis.has_vlan(vlan) and (entry is None or entry.state != "suspended")

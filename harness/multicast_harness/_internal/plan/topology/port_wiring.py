@@ -206,8 +206,11 @@ class _Wirer:
         """Add a port to every VLAN that a live port carries, and record the live port."""
         first, end = group.adapters[0], group.end
         vlans = []
+        mtu = min(self._port_mtu(link, 1) for link in group.enabled)
         for tag, domain in group.domains.items():
-            switch, port = self._add_port(first, 1, _name(domain), tag)
+            adapter = next(link for link in group.adapters if link.b.chassis is domain[0])
+            switch, port = self._add_port(adapter, 1, _name(domain), tag)
+            self._wiring.port_fields[switch, port]["mtu"] = mtu
             vlans.append(PortVlan(switch=switch, port=port, tag=tag))
         members = []
         for link in group.adapters:
@@ -222,8 +225,8 @@ class _Wirer:
                 vlans=tuple(vlans),
                 interfaces=tuple((host_end(link).name, host_end(link).tag) for link in group.links),
                 filters_vlans=end.chassis.has_vlans,
-                lacp=channel_mode(end),
-                is_fast=end.port.lacp_rate is LacpRate.FAST,
+                lacp=group.lacp,
+                is_fast=group.is_fast,
                 forward_delay_s=group.forward_delay_s,
             )
         )

@@ -16,7 +16,7 @@ from multicast_harness._internal.net.protocols.firewall.packet_state import Pack
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.resolve.addresses import mac_bytes
 from multicast_harness._internal.plan.types.filters import FilterRule, SwitchFilter
-from multicast_harness._internal.plan.types.live_ports import INNER_SUFFIX
+from multicast_harness._internal.plan.types.live_ports import INNER_SUFFIX, by_interface
 from multicast_harness._internal.plan.types.model import End, Plan, PlanHost, PlanSwitch
 from multicast_harness._internal.plan.types.partitions import Partition
 
@@ -134,15 +134,12 @@ def link_filters(plan: Plan) -> dict[End, list[LinkFilter]]:
             outgoing = LinkFilter(planned=item, only=only, exempt=b"" if only else mac_bytes(switch.mac))
             for port in item.egress:
                 found.setdefault(End(device=switch.name, port=port), []).append(outgoing)
-    live: dict[str, list[str]] = {}
-    for live_port in plan.live_ports:
-        places = [(plan.host(name).switch, plan.host(name).port) for name, _ in live_port.interfaces]
-        for name, port in (*places, *((vlan.switch, vlan.port) for vlan in live_port.vlans)):
-            live.setdefault(name, []).append(port)
+    live = by_interface(plan.live_ports)
     for switch in filtering:
         peers = {port.name: End(device=port.peer, port=port.peer_port) for port in switch.ports}
-        for name in live.get(switch.name, ()):  # the host's adapter also sends the frames of other VLANs
-            peers[name] = End(device=switch.name, port=name + INNER_SUFFIX)
+        for own in switch.ports:
+            if own.peer in live:  # the host's adapter also sends the frames of other VLANs
+                peers[own.name] = End(device=switch.name, port=own.name + INNER_SUFFIX)
         for item in (item for item in switch.filters if not item.egress):
             incoming = LinkFilter(planned=item)
             for port in item.ingress:

@@ -87,6 +87,15 @@ class LivePort:
         adapters = {member.host for member in self.members}
         return tuple(name for name, _ in self.interfaces if name not in adapters)
 
+    def continues(self, earlier: LivePort) -> bool:
+        """Return whether this port is the port ``earlier`` after a change that leaves it up.
+
+        An MLAG port-channel can change its name, because it is named after the peer that forwards.
+        """
+        is_same_port = self.name == earlier.name or self.members[0].switch != earlier.members[0].switch
+        is_same_kind = self.runs_lacp == earlier.runs_lacp and self.filters_vlans == earlier.filters_vlans
+        return is_same_port and is_same_kind and not set(self.members).isdisjoint(earlier.members)
+
     def vlan_of(self, interface: str) -> PortVlan | None:
         """Return the VLAN that contains an interface's address, or None if the port does not carry it."""
         tag = dict(self.interfaces)[interface]

@@ -347,6 +347,11 @@ class Fabric:
         self._up[switch, port] = up
         self._wiring.carrier_follows(switch, port, up=up)
 
+    def set_mtu(self, switch: str, port: str, mtu: int) -> None:
+        """Set the MTU of a switch port, which limits the frames in both directions."""
+        message = messages.set_link(self.port_index(switch, port), mtu=mtu)
+        self._sockets[switch].request((message,), f"set the MTU of {port} of {switch}")
+
     def start_queues(self, switch: str, port: str) -> None:
         """Enable transmission on a port that has just gained its carrier, and on the attached host.
 

@@ -9,7 +9,7 @@ matches both an ingress port and an egress port runs on the bridge's forward hoo
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from itertools import product
+from itertools import count, product
 
 from multicast_harness._internal.engine.netns.links.fabric import Fabric
 from multicast_harness._internal.engine.netns.links.losses import drop_action
@@ -24,7 +24,6 @@ from multicast_harness._internal.plan.types.filtering import LinkFilter, link_fi
 from multicast_harness._internal.plan.types.filters import FilterRule, SwitchFilter
 from multicast_harness._internal.plan.types.model import End, Plan
 
-_TABLE = "filters"
 _PRIORITY = -10
 _ADDRESS_TYPES = {4: 7, 16: 8, 6: 9}
 _TYPE_IFNAME = 41
@@ -57,10 +56,18 @@ class InstalledTables:
     """The filter tables in a lab's namespaces, which are given as file descriptors.
 
     Each table belongs to a socket that stays open, so "nft flush ruleset" on a host does not remove it.
+    The names of the tables start with ``prefix``.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, prefix: str) -> None:
+        self._prefix = prefix
+        self._generations = count(1)
         self._sockets: dict[int, NetlinkSocket] = {}
+        self._installed: list[FilterTable] = []
+
+    def next_name(self) -> str:
+        """Return the name for the tables of the next call to ``replace``."""
+        return f"{self._prefix}{next(self._generations)}"
 
     def socket(self, namespace: int) -> NetlinkSocket:
         """Return the socket that owns the tables in a namespace."""
@@ -69,25 +76,40 @@ class InstalledTables:
                 self._sockets[namespace] = NetlinkSocket(NETLINK_NETFILTER)
         return self._sockets[namespace]
 
-    def install(self, table: FilterTable, purpose: str = "install the port filters") -> None:
-        """Install a table, and replace any table of the same name. ``purpose`` appears in errors."""
-        socket = self.socket(table.namespace)
-        for portion in socket.portions(table.messages):
-            socket.transaction(portion, purpose, needs=table.needs)
+    def replace(self, tables: Iterable[FilterTable], purpose: str) -> None:
+        """Replace all tables. ``purpose`` appears in errors.
+
+        The tables of a namespace change in one transaction. If they exceed its size limit, the old tables are
+        deleted last, so a frame that both the old and the new tables drop never passes.
+        """
+        previous, self._installed = self._installed, list(tables)
+        batches: dict[int, list[bytes]] = {}
+        for table in self._installed:
+            batches.setdefault(table.namespace, []).extend(table.messages)
+        for table in previous:
+            batches.setdefault(table.namespace, []).append(table.removal)
+        needs = {table.namespace: table.needs for table in (*previous, *self._installed)}
+        for namespace, batch in batches.items():
+            socket = self.socket(namespace)
+            for portion in socket.portions(batch):
+                socket.transaction(portion, purpose, needs=needs[namespace])
 
     def close(self, *namespaces: int) -> None:
         """Remove the tables in the given namespaces, or in all namespaces if none is given."""
         for namespace in self._sockets.keys() & (namespaces or self._sockets):
             self._sockets.pop(namespace).close()
+        self._installed = [table for table in self._installed if table.namespace in self._sockets]
 
 
-def filter_tables(plan: Plan, fabric: Fabric, is_unnoticed: Callable[[End], bool]) -> Iterator[FilterTable]:
-    """Yield the nftables tables for the packet filters of all lab switches.
+def filter_tables(
+    plan: Plan, fabric: Fabric, is_unnoticed: Callable[[End], bool], name: str
+) -> Iterator[FilterTable]:
+    """Yield the nftables tables, all called ``name``, for the packet filters of all lab switches.
 
     ``is_unnoticed`` returns whether drops at a link end must be hidden from the sender.
     """
     switches = {switch.name: switch for switch in plan.switches}
-    on_port = {name for vxlan in plan.vxlans for name in vxlan.on_port}
+    on_port = {host for vxlan in plan.vxlans for host in vxlan.on_port}
     tables: dict[str, FilterTable] = {}
     for end, filters in link_filters(plan).items():
         switch = switches.get(end.device)
@@ -100,7 +122,7 @@ def filter_tables(plan: Plan, fabric: Fabric, is_unnoticed: Callable[[End], bool
             owner = f"namespace {namespace}"  # the VLANs of a real bridge share one
         if owner not in tables:
             tables[owner] = FilterTable(
-                namespace, nft.NFPROTO_NETDEV, *drop_action(unnoticed=is_unnoticed(end))
+                namespace, nft.NFPROTO_NETDEV, *drop_action(unnoticed=is_unnoticed(end)), name
             )
         for item in filters:
             tables[owner].add_link_filter(device, item)
@@ -109,7 +131,7 @@ def filter_tables(plan: Plan, fabric: Fabric, is_unnoticed: Callable[[End], bool
         if between := [item for item in switch.filters if item.ingress and item.egress]:
             dropped = (nft.verdict(nft.DROP),)
             table = FilterTable(
-                fabric.switch_fd(switch.name), nft.NFPROTO_BRIDGE, dropped, error_hints.DATA_PLANE
+                fabric.switch_fd(switch.name), nft.NFPROTO_BRIDGE, dropped, error_hints.DATA_PLANE, name
             )
             for planned in between:
                 table.add_forwarding_filter(planned)
@@ -122,13 +144,14 @@ class FilterTable:
     Each filter has a separate base chain, so a frame passes only if every filter accepts it.
     """
 
-    def __init__(self, namespace: int, family: int, dropped: Rule, needs: str, name: str = _TABLE) -> None:
+    def __init__(self, namespace: int, family: int, dropped: Rule, needs: str, name: str) -> None:
         self._name = name
         self.namespace = namespace
         self._family = family
         self._dropped = dropped
         self.needs = needs
-        self.messages = [*nft.destroy_table(family, name), nft.new_table(family, name, owned=True)]
+        self.messages = [nft.new_table(family, name, owned=True)]
+        self.removal = nft.del_table(family, name)
         self._sets: dict[frozenset[bytes], str] = {}
         self._chains: dict[int, str] = {}
         """The name of the nftables chain for each list of filter rules, keyed by the list's ``id``.

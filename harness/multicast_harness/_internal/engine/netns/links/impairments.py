@@ -12,6 +12,7 @@ from multicast_harness._internal.engine.netns.links.filters import InstalledTabl
 from multicast_harness._internal.engine.netns.links.losses import (
     Losses,
     drop_oversized,
+    drop_tagged,
     loss_rules,
     require_silent_drops,
 )
@@ -21,7 +22,8 @@ from multicast_harness._internal.engine.netns.linux.offload import compute_check
 from multicast_harness._internal.errors import HostRefusedError
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.model import End, ImpairedEnd, Plan
+from multicast_harness._internal.plan.types.live_ports import by_interface
+from multicast_harness._internal.plan.types.model import End, ImpairedEnd, Plan, PlanHost, Port
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.scenario.profiles import DataPlane
 from multicast_harness._internal.site.cluster import Transport
@@ -40,12 +42,17 @@ class ImpairedLinks:
         self._switches = {switch.name: switch.data_plane for switch in plan.switches}
         self._losses: dict[End, Losses] = {}
         self._active: dict[End, ImpairedEnd] = {}
+        self._size_limits: dict[str, int] = {}
+        """The port MTU that a rule enforces on each host interface that has such a rule."""
+        self._untagged: set[str] = set()
+        """The host interfaces on which a rule drops tagged frames."""
         self.relay = Relay(
             plan.relayed, fabric, loop, speed=plan.speed, seed=plan.seed, on_demand=plan.relays_on_demand
         )
         self._try_losses(plan)
-        self._filters = InstalledTables()
+        self._filters = InstalledTables("filters")
         self._install_filters()
+        self._limit_hosts()
 
     def set(self, impaired: ImpairedEnd) -> None:
         """Replace the egress impairments of a link end."""
@@ -54,11 +61,21 @@ class ImpairedLinks:
         self.relay.impair(impaired.end, impaired.impairments)
         self._disable_offload(impaired)
 
+    def reconfigure(self, plan: Plan) -> None:
+        """Apply the filters and MTUs of a plan that differs from the current one only in its settings."""
+        before, self._plan = self._plan, plan
+        if [switch.filters for switch in before.switches] != [switch.filters for switch in plan.switches]:
+            self._install_filters()
+        self._limit_hosts()
+
     def renew(self, node: str) -> None:
         """Install the rules of a node's links again, because a boot has given the node a new namespace."""
         interfaces = {host.name for host in self._plan.interfaces_of(node)}
         self._filters.close(*map(self._fabric.host_fd, interfaces))
+        self._size_limits = {name: mtu for name, mtu in self._size_limits.items() if name not in interfaces}
+        self._untagged -= interfaces
         self._install_filters()
+        self._limit_hosts()
         for end in [end for end in self._losses if end.device in interfaces]:
             self._losses.pop(end).close()
             if end in self._active:
@@ -66,9 +83,8 @@ class ImpairedLinks:
                 self._disable_offload(self._active[end])
 
     def _install_filters(self) -> None:
-        for table in filter_tables(self._plan, self._fabric, self._is_unnoticed):
-            self._filters.install(table)
-        self._hide_small_ports()
+        tables = filter_tables(self._plan, self._fabric, self._is_unnoticed, self._filters.next_name())
+        self._filters.replace(tables, "install the port filters")
 
     def _disable_offload(self, impaired: ImpairedEnd) -> None:
         """Make a link end send frames as on a wire, if they are corrupted, reordered or rate-limited.
@@ -116,15 +132,38 @@ class ImpairedLinks:
             return False
         return True
 
-    def _hide_small_ports(self) -> None:
-        """Prevent send errors on hosts whose switch port has a smaller MTU than the host."""
-        mtus = {(switch.name, port.name): port.mtu for switch in self._plan.switches for port in switch.ports}
+    def _limit_hosts(self) -> None:
+        """Enforce the MTU and the access mode of each host's switch port. A live port does both itself."""
+        ports = {(switch.name, port.name): port for switch in self._plan.switches for port in switch.ports}
+        live = by_interface(self._plan.live_ports)
         for host in self._plan.hosts:
-            mtu = mtus[host.switch, host.port]
-            sets_mtu = any("mtu" in command.argv for command in host.commands)
-            if (mtu < host.mtu or sets_mtu) and self._hides_from_hosts:
-                namespace = self._fabric.host_fd(host.name)
-                drop_oversized(namespace, host.interface, mtu, owner=self._filters.socket(namespace))
+            if host.name not in live:
+                self._hide_small_port(host, ports[host.switch, host.port].mtu)
+                self._drop_tags(host, ports[host.switch, host.port])
+
+    def _hide_small_port(self, host: PlanHost, mtu: int) -> None:
+        """Prevent send errors on a host whose switch port has a smaller MTU than the host."""
+        installed = self._size_limits.get(host.name)
+        sets_mtu = any("mtu" in command.argv for command in host.commands)
+        is_needed = mtu < host.mtu or sets_mtu or installed is not None
+        if is_needed and mtu != installed and self._hides_from_hosts:
+            namespace = self._fabric.host_fd(host.name)
+            drop_oversized(namespace, host.interface, mtu, owner=self._filters.socket(namespace))
+            self._size_limits[host.name] = mtu
+
+    def _drop_tags(self, host: PlanHost, port: Port) -> None:
+        """Drop the tagged frames that an unmanaged host sends to a named access port.
+
+        The bridge of a single VLAN ignores tags, so it would forward these frames.
+        """
+        switch = self._plan.switch(host.switch)
+        is_access_port = (
+            bool(port.label) and not port.tagged and switch.vlan is not None and switch.vlan_aware
+        )
+        if is_access_port and not host.managed and host.name not in self._untagged:
+            owner = self._filters.socket(self._fabric.host_fd(host.name))
+            drop_tagged(host.interface, unnoticed=self._hides_from_hosts, owner=owner)
+            self._untagged.add(host.name)
 
     def _try_losses(self, plan: Plan) -> None:
         """Install the plan's first packet loss rules temporarily, so that missing kernel support is detected

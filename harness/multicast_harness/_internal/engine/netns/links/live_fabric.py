@@ -1,11 +1,16 @@
 """A lab network with live ports, which receive the VLAN tags and LACPDUs of a host's own devices.
 
-The plan has one untagged switch per VLAN. A live port is therefore a hidden namespace between the host and
-those switches. It contains a kernel bond as the LACP partner, and a bridge that separates the VLANs.
+The plan has one untagged switch per VLAN. The live ports of a host are therefore in a hidden namespace
+between the host and those switches. Each port has a bridge that separates its VLANs, and a port-channel also
+has a kernel bond as the LACP partner.
 
     n1  e1 ---- m1 +------+       +--------+ v1 ---- sw1.10:p5
                    | bond |-------| bridge |
         e2 ---- m2 +------+       +--------+ v2 ---- sw1.20:p5
+
+The links of all states of the plan exist from the start, and a ``configure`` step attaches them to other
+bridges and bonds. The hidden interfaces accept frames of any size, so the switch's end of each VLAN link
+enforces the MTU of the port.
 
 The members of an MLAG port-channel share one bond, as they share one LACP system ID. Operations on a host's
 link, such as taking it down, apply to the member.
@@ -14,42 +19,48 @@ link, such as taking it down, apply to the member.
 from __future__ import annotations
 
 import time
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from itertools import count
 
+from multicast_harness._internal.engine.netns.links.cabling import MAX_MTU
+from multicast_harness._internal.engine.netns.links.port_devices import HIDDEN_MAC, PortDevices
 from multicast_harness._internal.engine.netns.links.vlan_fabric import VlanBridge, VlanFabric
 from multicast_harness._internal.engine.netns.links.wiring import (
-    BRIDGE,
     End,
     HostSpec,
     LinkSpec,
     MakeWiring,
     SwitchSpec,
 )
-from multicast_harness._internal.engine.netns.linux import layers, link_states, messages
+from multicast_harness._internal.engine.netns.linux import layers, link_states
 from multicast_harness._internal.engine.netns.linux.link_states import OperState
-from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE_INDEX
 from multicast_harness._internal.errors import HostRefusedError
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.live_ports import INNER_SUFFIX, LivePort, PortStatus
+from multicast_harness._internal.plan.types.live_ports import (
+    INNER_SUFFIX,
+    LiveMember,
+    LivePort,
+    PortStatus,
+    by_interface,
+)
 from multicast_harness._internal.plan.types.model import Plan
 
-_BOND, _BOND_INDEX = "bond0", INTERFACE_INDEX - 1
-_HIDDEN_MAC = "02:cb:00:00:00:02"
 _USE_VIRTUAL = "use --backend virtual"
 _CARRIER_LIMIT_S, _POLL_S = 0.2, 0.0005
+_MAX_VLAN = 4094
 
 
-def _device(port: LivePort) -> str:
-    return f"live port {port.name}"
-
-
-def _member(index: int) -> str:
-    return f"m{index + 1}"
+def all_live_ports(plan: Plan) -> tuple[LivePort, ...]:
+    """Return the live ports of the initial state and of every ``configure`` step."""
+    ports = list(plan.live_ports)
+    for action in plan.actions:
+        ports += action.live_ports
+    return tuple(dict.fromkeys(ports))
 
 
 class LiveFabric(VlanFabric):
-    """Builds the live ports of a plan. Their VLANs start down, and ``set_vlans`` connects them."""
+    """Builds and changes the live ports of a plan. Their VLANs are down until ``set_vlans`` is called."""
 
     def __init__(
         self,
@@ -62,100 +73,147 @@ class LiveFabric(VlanFabric):
         bridges: Sequence[VlanBridge],
     ) -> None:
         self._plan = plan
+        self._members: dict[str, End] = {}
+        """Maps each adapter to the hidden interface at which its link ends."""
         self._physical: dict[End, End] = {}
         """Maps the port that the plan gives to each interface to the member at which its link ends."""
         self._inner: dict[End, End] = {}
         """Maps each port of the plan that leads to a live port to the far end of its link."""
         self._adapter_of: dict[str, str] = {}
         """Maps each interface that only names an address to its adapter."""
-        for port in plan.live_ports:
-            _check_kernel(port)
+        self._devices: dict[LivePort, PortDevices] = {}
+        self._numbers = count(1)
+        self._bonded: set[LiveMember] = set()
+        """The members that belong to a bond in any state."""
+        ports = all_live_ports(plan)
+        self._untagged_vlan = _unused_vlan(ports)
         specs = {host.name: host for host in hosts}
-        hidden: list[SwitchSpec] = []
-        vlan_links: list[LinkSpec] = []
+        for port in ports:
+            _check_kernel(port)
+            self._move_adapters(port, specs)
+            if port.needs_bond:
+                self._bonded.update(port.members)
         for port in plan.live_ports:
-            mtu = specs[port.members[0].host].port_mtu or 1500
-            hidden.append(SwitchSpec(name=_device(port), mac=_HIDDEN_MAC, mtu=mtu, bridged=False))
-            vlan_links += self._vlan_links(port, specs)
-            self._move_hosts(port, specs)
+            self._remove_addresses(port, specs)
+        names = dict.fromkeys(device for device, _ in self._members.values())
+        hidden = [SwitchSpec(name=name, mac=HIDDEN_MAC, mtu=MAX_MTU, bridged=False) for name in names]
         super().__init__(
             switches=(*switches, *hidden),
             hosts=tuple(specs.values()),
-            links=(*links, *vlan_links),
+            links=(*links, *self._vlan_links(ports)),
             wiring=wiring,
             bridges=bridges,
         )
 
-    def _vlan_links(self, port: LivePort, specs: dict[str, HostSpec]) -> Iterator[LinkSpec]:
-        """Yield a link for each VLAN, and an unused link for each port that only identifies a member."""
-        places = [(vlan.switch, vlan.port) for vlan in port.vlans]
-        places += ((specs[name].switch, specs[name].port) for name, _ in port.interfaces)
-        for number, (switch, name) in enumerate(dict.fromkeys(places), 1):
-            planned = next(own for own in self._plan.switch(switch).ports if own.name == name)
-            inner = self._inner[switch, name] = _device(port), f"v{number}"
-            yield LinkSpec(
-                a=inner, b=(switch, name), a_mac=_HIDDEN_MAC, b_mac=planned.mac, mtu=planned.mtu, up=False
-            )
+    def _namespace_name(self, interface: str) -> str:
+        return f"live ports of {self._plan.host(interface).owner}"
 
-    def _move_hosts(self, port: LivePort, specs: dict[str, HostSpec]) -> None:
-        for index, member in enumerate(port.members):
-            spec = specs[member.host]
-            self._physical[spec.switch, spec.port] = _device(port), _member(index)
-            specs[member.host] = replace(spec, switch=_device(port), port=_member(index))
+    def _move_adapters(self, port: LivePort, specs: dict[str, HostSpec]) -> None:
+        for member in port.members:
+            if member.host not in self._members:
+                spec = specs[member.host]
+                device, name = self._namespace_name(member.host), f"m{len(self._members) + 1}"
+                self._members[member.host] = self._physical[spec.switch, spec.port] = device, name
+                specs[member.host] = replace(spec, switch=device, port=name, port_mtu=MAX_MTU)
+
+    def _remove_addresses(self, port: LivePort, specs: dict[str, HostSpec]) -> None:
+        """Remove the interfaces that only name an address, and let an adapter stand in for them."""
+        adapter = port.members[0].host
         for name in port.address_only:
             spec = specs.pop(name)
-            self._physical.setdefault((spec.switch, spec.port), (_device(port), _member(0)))
-            self._adapter_of[name] = port.members[0].host
+            self._physical.setdefault((spec.switch, spec.port), self._members[adapter])
+            self._adapter_of[name] = adapter
+
+    def _vlan_links(self, ports: Iterable[LivePort]) -> Iterator[LinkSpec]:
+        """Yield a link for each VLAN, and an unused link for each port that only identifies a member."""
+        interfaces = by_interface(ports)
+        for switch in self._plan.switches:
+            for port in switch.ports:
+                if port.peer not in interfaces:
+                    continue
+                inner = self._namespace_name(port.peer), f"v{len(self._inner) + 1}"
+                self._inner[switch.name, port.name] = inner
+                yield LinkSpec(
+                    a=inner,
+                    b=(switch.name, port.name),
+                    a_mac=HIDDEN_MAC,
+                    b_mac=port.mac,
+                    mtu=MAX_MTU,
+                    b_mtu=port.mtu,
+                    up=False,
+                )
 
     def _configure_ports(self) -> None:
         super()._configure_ports()
-        for port in self._plan.live_ports:
-            self._build_port(port)
+        self.replace_ports(self._plan.live_ports)
 
-    def _build_port(self, port: LivePort) -> None:
-        device = _device(port)
-        mtu = self._switches[device].mtu
-        members = [self.port_index(device, _member(index)) for index in range(len(port.members))]
-        batch = [messages.new_bridge(INTERFACE_INDEX, BRIDGE, _HIDDEN_MAC, mtu, {"mcast_snooping": 0})]
-        outer = members[0]
-        if port.needs_bond:
-            outer = _BOND_INDEX
-            name = messages.name_field(_BOND)
-            mac = messages.mac_field(self._hosts[port.members[0].host].port_mac)
-            options = layers.port_channel_options(port.lacp, is_fast=port.is_fast)
-            batch += (layers.new_bond(outer, name, mac, mtu, options), messages.set_link(outer, up=True))
-            for index, member in enumerate(members):  # a bond accepts only links that are down
-                batch += (messages.set_link(member, up=False), messages.set_link(member, master=outer))
-                batch.append(messages.set_link(member, up=self._up[device, _member(index)]))
-        filters = port.filters_vlans and layers.has_vlan_filtering()
-        inner = {
-            self.port_index(*self._inner[vlan.switch, vlan.port]): vlan.tag
-            for vlan in port.vlans
-            if filters or not vlan.tag
-        }
-        for index in (outer, *inner):  # the bridge must pass frames like a link
-            batch.append(messages.set_link(index, master=INTERFACE_INDEX))
-            batch.append(messages.port_options(index, {"learning": 0}))
-        if filters:
-            batch += layers.filter_vlans(INTERFACE_INDEX)
-            for index, tag in inner.items():
-                vlan = tag or _untagged_vlan(port)
-                batch.append(layers.add_vlan(index, vlan, tagged=False))
-                batch.append(layers.add_vlan(outer, vlan, tagged=bool(tag)))
-        self._sockets[device].request(batch, f"build the port {port.name}")
+    # --- changes of the configuration -----------------------------------------------------------------------
+
+    def replace_ports(self, ports: Sequence[LivePort]) -> dict[LivePort, LivePort]:
+        """Replace all live ports, and map each old port that continues to exist to its successor.
+
+        An adapter briefly loses its carrier if it moves to another port, or joins or leaves a port-channel.
+        The state of the VLAN links does not change.
+        """
+        successors = self._find_successors(ports)
+        flapping = [end for end in self._moving_members(successors) if self._up[end]]
+        for end in flapping:
+            super().set_link(*end, up=False)
+        for old, devices in self._devices.items():
+            devices.release(successors.get(old))
+        continuing = {new: self._devices[old] for old, new in successors.items()}
+        self._devices = {}
+        for port in ports:
+            devices = self._devices[port] = continuing.get(port) or self._create_devices(port)
+            members = {member: self.port_index(*self._members[member.host]) for member in port.members}
+            vlans = {vlan: self.port_index(*self._inner[vlan.switch, vlan.port]) for vlan in port.vlans}
+            devices.attach(port, members, vlans)
+        for end in flapping:
+            super().set_link(*end, up=True)
+        return successors
+
+    def _find_successors(self, ports: Sequence[LivePort]) -> dict[LivePort, LivePort]:
+        successors: dict[LivePort, LivePort] = {}
+        for old, devices in self._devices.items():
+            for new in ports:
+                is_free = new not in successors.values()
+                if is_free and new.continues(old) and self._is_bond(new) == devices.is_bond:
+                    successors[old] = new
+                    break
+        return successors
+
+    def _moving_members(self, successors: Mapping[LivePort, LivePort]) -> list[End]:
+        """Return the hidden interfaces of all adapters that do not stay on their port."""
+        staying: set[str] = set()
+        for old, new in successors.items():
+            staying.update(member.host for member in old.members if member in new.members)
+        return [end for adapter, end in self._members.items() if adapter not in staying]
+
+    def _is_bond(self, port: LivePort) -> bool:
+        # A static port-channel with one member needs a bond only so that further members can join it.
+        return port.needs_bond or (bool(port.lacp) and port.members[0] in self._bonded)
+
+    def _create_devices(self, port: LivePort) -> PortDevices:
+        return PortDevices(
+            port,
+            self._sockets[self._namespace_name(port.members[0].host)],
+            number=next(self._numbers),
+            is_bond=self._is_bond(port),
+            untagged_vlan=self._untagged_vlan,
+        )
 
     # --- operations on a live port --------------------------------------------------------------------------
 
-    def port_fd(self, port: LivePort) -> int:
-        """Return the file descriptor of the namespace that contains a live port's members."""
-        return self.switch_fd(_device(port))
+    def member_fd(self, adapter: str) -> int:
+        """Return the file descriptor of the namespace that contains the live ports of an adapter's host."""
+        return self.switch_fd(self._namespace_name(adapter))
 
     def member_states(self, port: LivePort) -> tuple[PortStatus, ...]:
         """Return the current state of each member link."""
         states = []
-        for index in range(len(port.members)):
-            request = link_states.get_link(self.port_index(_device(port), _member(index)))
-            message = self._sockets[_device(port)].ask(request)
+        for member in port.members:
+            device, name = self._members[member.host]
+            message = self._sockets[device].ask(link_states.get_link(self.port_index(device, name)))
             if link_states.link_state(message).oper_state is not OperState.UP:
                 states.append(PortStatus.DOWN)
             elif layers.awaits_link_monitor(message):
@@ -168,13 +226,14 @@ class LiveFabric(VlanFabric):
                 states.append(PortStatus.FORWARDING)
         return tuple(states)
 
-    def set_vlans(self, port: LivePort, *, up: bool) -> None:
-        """Connect a live port to the switches of its VLANs and wait for their carriers, or disconnect it."""
-        ends = [(vlan.switch, vlan.port) for vlan in port.vlans]
+    def set_vlans(self, ends: Sequence[End], *, up: bool) -> None:
+        """Connect VLANs of a live port to their switches and wait for their carriers, or disconnect them."""
         for end in ends:
             super().set_link(*self._inner[end], up=up)
+        if not up:
+            return
         limit_s = time.monotonic() + _CARRIER_LIMIT_S
-        for end in ends if up else ():
+        for end in ends:
             while not super().forwards(*end) and time.monotonic() < limit_s:
                 time.sleep(_POLL_S)
             super().start_queues(*end)
@@ -228,10 +287,12 @@ class LiveFabric(VlanFabric):
         super().set_neighbours(self._adapter_of.get(host, host), neighbours)
 
 
-def _untagged_vlan(port: LivePort) -> int:
-    """Return the VLAN ID for the untagged frames of a port, which is one that no tagged VLAN uses."""
-    tags = {vlan.tag for vlan in port.vlans}
-    return next(number for number in range(1, len(tags) + 1) if number not in tags)
+def _unused_vlan(ports: Iterable[LivePort]) -> int:
+    """Return a VLAN ID for untagged frames, which no port uses as a tag and a host is unlikely to send."""
+    tags: set[int] = set()
+    for port in ports:
+        tags.update(vlan.tag for vlan in port.vlans)
+    return next(number for number in range(_MAX_VLAN, 0, -1) if number not in tags)
 
 
 def _check_kernel(port: LivePort) -> None:

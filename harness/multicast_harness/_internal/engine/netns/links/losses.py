@@ -57,6 +57,8 @@ _UNUSED_INDEX = 0x7FFFFFFF
 """An interface index that no interface in a lab has."""
 _DROPPED: Rule = (verdict(DROP),)
 _SILENTLY_DROPPED: Rule = send_by(_UNUSED_INDEX)
+_TAGGED: Rule = (payload((12, 2), base=Base.LINK), compare(b"\x81\x00"))
+"""Matches the EtherType of IEEE 802.1Q. nftables also sees a tag that the kernel keeps outside the frame."""
 
 _KINDS: dict[FrameKind, tuple[Rule, ...]] = {
     FrameKind.ALL: ((),),
@@ -114,6 +116,19 @@ def drop_oversized(namespace: int, device: str, far_mtu: int, *, owner: NetlinkS
         new_rule(NFPROTO_NETDEV, table, _CHAIN, (*size, *udp, *_SILENTLY_DROPPED)),
     )
     _commit(namespace, messages, f"drop oversized packets on {device}", owner)
+
+
+def drop_tagged(device: str, *, unnoticed: bool, owner: NetlinkSocket) -> None:
+    """Drop the outgoing frames of an interface that have a VLAN tag. Only ``owner`` can remove the rule."""
+    table = f"tagged-{device}"
+    dropped, needs = drop_action(unnoticed=unnoticed)
+    messages = [
+        *destroy_table(NFPROTO_NETDEV, table),
+        new_table(NFPROTO_NETDEV, table, owned=True),
+        new_chain(NFPROTO_NETDEV, table, _CHAIN, Hook.NETDEV_EGRESS, 0, device),
+        new_rule(NFPROTO_NETDEV, table, _CHAIN, (*_TAGGED, *dropped)),
+    ]
+    owner.transaction(messages, f"drop tagged frames on {device}", needs=needs)
 
 
 def _commit(

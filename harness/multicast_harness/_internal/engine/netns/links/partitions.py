@@ -17,6 +17,7 @@ from functools import partial
 
 from multicast_harness._internal.engine.netns.links.fabric import Fabric
 from multicast_harness._internal.engine.netns.links.filters import FilterTable, InstalledTables
+from multicast_harness._internal.engine.netns.links.live_fabric import all_live_ports
 from multicast_harness._internal.engine.netns.links.losses import drop_action
 from multicast_harness._internal.engine.netns.linux import matches, nft
 from multicast_harness._internal.engine.netns.linux.interfaces import ADDRESS_CHANGES, all_addresses
@@ -69,11 +70,8 @@ class Partitions:
         )
         self._disconnected: Collection[str] = ()
         """The hosts whose links are all down. A host that has crashed still has its addresses."""
-        self._tables = InstalledTables()
-        self._installed: dict[int, str] = {}
-        """The name of the current table in each namespace."""
-        self._generation = 0
-        self._live_ports = by_interface(plan.live_ports)
+        self._tables = InstalledTables("partitions")
+        self._live_interfaces = by_interface(all_live_ports(plan))
         self._floods = False
 
     def set(self, partitions: Sequence[Partition]) -> None:
@@ -135,9 +133,7 @@ class Partitions:
             self._install()
 
     def _install(self) -> None:
-        """Install new tables and then delete the previous tables, so that no frame passes in between."""
-        self._generation += 1
-        name = f"partitions{self._generation}"
+        name = self._tables.next_name()
         tables: dict[int, FilterTable] = {}
         for partition in self._active:
             for host in self._plan.hosts:
@@ -150,20 +146,20 @@ class Partitions:
                         action = drop_action(unnoticed=unnoticed)
                         tables[namespace] = FilterTable(namespace, nft.NFPROTO_NETDEV, *action, name)
                     self._add_rules(tables[namespace], device, host, partition)
-        for table in tables.values():
-            self._tables.install(table, "install a partition")
-        for namespace, previous in self._installed.items():
-            removal = nft.del_table(nft.NFPROTO_NETDEV, previous)
-            self._tables.socket(namespace).transaction([removal], "remove a partition")
-        self._installed = dict.fromkeys(tables, name)
+        self._tables.replace(tables.values(), "install a partition")
         self._flood_shared_macs()
 
     def _ports_of(self, host: PlanHost) -> list[tuple[str, str]]:
-        """Return the ports that filter the traffic of an interface. A live port has one in each VLAN."""
-        live = self._live_ports.get(host.name)
-        if live is None:
+        """Return the ports that filter the traffic of an interface.
+
+        An interface on a live port has a port in each VLAN that it can reach in any state of the plan.
+        """
+        if host.name not in self._live_interfaces:
             return [(host.switch, host.port)]
-        return [(vlan.switch, vlan.port) for vlan in live.vlans if host.name == live.members[0].host]
+        ports: list[tuple[str, str]] = []
+        for switch in self._plan.switches:
+            ports += ((switch.name, port.name) for port in switch.ports if port.peer == host.name)
+        return ports
 
     def _add_rules(self, table: FilterTable, device: str, host: PlanHost, partition: Partition) -> None:
         """Add the rules of one partition for the switch port ``device``, which leads to ``host``."""

@@ -24,7 +24,7 @@ from multicast_harness._internal.engine.netns.linux.netlink import (
     attributes,
 )
 
-_RTM_NEWLINK, _RTM_SETLINK = 16, 19
+_RTM_NEWLINK, _RTM_DELLINK, _RTM_SETLINK = 16, 17, 19
 _AF_BRIDGE = 7
 _LINK = struct.Struct("=BxHiII")
 _IFLA_ADDRESS, _IFLA_IFNAME, _IFLA_MTU, _IFLA_LINKINFO, _IFLA_AF_SPEC = 1, 3, 4, 18, 26
@@ -112,6 +112,12 @@ def add_vlan(port: int, vlan: int, *, tagged: bool) -> bytes:
     return _message(_RTM_SETLINK, port, body, family=_AF_BRIDGE)
 
 
+def remove_vlan(port: int, vlan: int) -> bytes:
+    """Return the message that removes a VLAN from a bridge port."""
+    body = _attribute(_IFLA_AF_SPEC, _attribute(_IFLA_BRIDGE_VLAN_INFO, struct.pack("=HH", 0, vlan)))
+    return _message(_RTM_DELLINK, port, body, family=_AF_BRIDGE)
+
+
 def add_own_vlan(bridge: int, vlan: int) -> bytes:
     """Return the message that makes the bridge device itself a tagged member of a VLAN."""
     flags = _attribute(_IFLA_BRIDGE_FLAGS, struct.pack("=H", _BRIDGE_FLAGS_SELF))
@@ -180,6 +186,13 @@ def port_channel_options(lacp: str, *, is_fast: bool) -> bytes:
         options[_IFLA_BOND_AD_LACP_ACTIVE] = False
     encoded = (_attribute(kind, bytes((value,))) for kind, value in options.items())
     return _link_info(b"bond", _attribute(_IFLA_BOND_MIIMON, struct.pack("=I", _MIIMON_MS)), *encoded)
+
+
+def set_lacp(bond: int, lacp: str, *, is_fast: bool) -> bytes:
+    """Return the message that sets the LACP mode, active or passive, and rate of a bond that is down."""
+    rate = _attribute(_IFLA_BOND_AD_LACP_RATE, bytes((is_fast,)))
+    mode = _attribute(_IFLA_BOND_AD_LACP_ACTIVE, bytes((lacp == "active",)))
+    return _message(_RTM_NEWLINK, bond, _link_info(b"bond", rate, mode))
 
 
 def is_negotiating(message: bytes) -> bool:

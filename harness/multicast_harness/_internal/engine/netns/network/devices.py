@@ -10,6 +10,7 @@ import os
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager
+from dataclasses import replace
 from ipaddress import IPv6Address
 from pathlib import Path
 
@@ -35,6 +36,7 @@ from multicast_harness._internal.engine.netns.network.planned_fabric import fabr
 from multicast_harness._internal.engine.netns.network.real_devices import RealDevices
 from multicast_harness._internal.engine.netns.recording.clock import Clock
 from multicast_harness._internal.engine.netns.switches.bond import BondDriver
+from multicast_harness._internal.engine.netns.switches.bridge_start import start_snooping
 from multicast_harness._internal.engine.netns.switches.emulated import EmulatedSwitch
 from multicast_harness._internal.engine.netns.switches.kernel_bridge import KernelBridge
 from multicast_harness._internal.engine.netns.switches.open_vswitch import OpenVSwitch
@@ -49,6 +51,7 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.settings.hosts import igmp_querier, sort_by_querier_address
 from multicast_harness._internal.plan.types.devices import HostCommand
 from multicast_harness._internal.plan.types.implementations import Made
+from multicast_harness._internal.plan.types.live_ports import LivePort
 from multicast_harness._internal.plan.types.model import (
     End,
     Forgery,
@@ -56,6 +59,7 @@ from multicast_harness._internal.plan.types.model import (
     Plan,
     PlanHost,
     PlanStream,
+    PlanSwitch,
 )
 from multicast_harness._internal.plan.types.partitions import Partition
 
@@ -72,13 +76,6 @@ _POLL_INTERVAL_S = 0.0005
 """The interval, in seconds, for polling a port's carrier state.
 
 Sleeping between polls leaves the CPU free for the kernel to detect the carrier.
-"""
-_CLOCK_MONOTONIC_COARSE = 6
-"""CLOCK_MONOTONIC_COARSE from linux/time.h, which advances once per kernel tick."""
-_TICKS_UNTIL_FIRED = 2
-"""The number of kernel ticks to wait until a timer that was set for the next tick has certainly fired.
-
-Two ticks are needed because a tick may be imminent when the timer is set.
 """
 
 
@@ -162,7 +159,7 @@ class Devices:
         self._trees.converge()
         self._helpers.create(self._emit)
         self._wait_for_addresses(self._plan.hosts)
-        self._snoop()
+        start_snooping(self._switches.values(), self._loop)
 
     def _wait_for_addresses(self, hosts: Iterable[PlanHost]) -> None:
         """Block until the kernel has set up the IPv6 addresses of the given hosts."""
@@ -182,22 +179,6 @@ class Devices:
             self._fabric.set_link(*link.a, up=True)
         if links:
             self._fabric.wait_ready()
-
-    def _snoop(self) -> None:
-        """Enable snooping on all Linux bridges before any querier starts. Other switches already snoop.
-
-        Enabling snooping arms the bridge's own query timer for the next kernel tick, even if its querier is
-        disabled. The bridge rejects every MLD querier until that timer has fired
-        (br_ip6_multicast_select_querier).
-        """
-        bridges = [driver for driver in self._switches.values() if isinstance(driver, KernelBridge)]
-        for bridge in bridges:
-            bridge.listen()
-        tick_s = time.clock_getres(_CLOCK_MONOTONIC_COARSE)
-        # End the wait halfway between two ticks, so that rounding cannot affect its length.
-        fired_s = time.clock_gettime(_CLOCK_MONOTONIC_COARSE) + (_TICKS_UNTIL_FIRED - 0.5) * tick_s
-        while bridges and time.clock_gettime(_CLOCK_MONOTONIC_COARSE) < fired_s:
-            self._loop.poll(tick_s)
 
     def _bring_up_open_vswitches(self) -> None:
         """Start all Open vSwitch daemons together."""
@@ -414,6 +395,20 @@ class Devices:
                 self._set_link_local(switch, querier.address)
             driver.configure(behaviour)
 
+    def reconfigure(self, switches: Sequence[PlanSwitch], live_ports: Sequence[LivePort]) -> None:
+        """Replace the MTUs and filters of all switches, and all live ports."""
+        for switch in switches:
+            mtus = {port.name: port.mtu for port in self._plan.switch(switch.name).ports}
+            for port in switch.ports:
+                if port.mtu != mtus[port.name]:
+                    self._fabric.set_mtu(switch.name, port.name, port.mtu)
+            if isinstance(driver := self._switches[switch.name], EmulatedSwitch):
+                driver.set_filters(switch)
+        self._plan = replace(self._plan, switches=tuple(switches), live_ports=tuple(live_ports))
+        if self._cables is not None:
+            self._cables.reconfigure(self._plan)
+        self._live_ports.reconfigure(live_ports)
+
     def _set_link_local(self, switch: str, address: Address) -> None:
         """Set or remove the link-local address from which a kernel bridge sends MLD queries."""
         if isinstance(address, IPv6Address):
@@ -490,12 +485,17 @@ class Devices:
             self._fabric.set_link(end.device, end.port, up=up)
         self._partitions.follow_links()
         if up:
-            self._wait_until_forwarding([end for end in ports if not self._trees.controls(end.device)])
+            self._wait_until_forwarding(list(filter(self._will_forward, ports)))
             for end in ports:
                 self._fabric.start_queues(end.device, end.port)
         for end in ports:
-            if not self._live_ports.controls(end):
+            if self._live_ports.adapter_at(end) is None:
                 self._switches[end.device].port_changed(end.port, up=up)
+
+    def _will_forward(self, port: End) -> bool:
+        """Return False if a port that has come up waits for a spanning tree or for a host's commands."""
+        adapter = self._live_ports.adapter_at(port)
+        return not self._trees.controls(port.device) and (adapter is None or self._state.is_up(adapter))
 
     def _wait_until_forwarding(self, ports: Iterable[End]) -> None:
         """Block until the given switch ports are forwarding.

@@ -88,8 +88,7 @@ class DriverFactory:
         if switch.name in self.plan.real_switches:
             return RealSwitchRelay(switch, namespace, self.external, self.loop, self.clock, self.emit)
         if switch.is_bond:
-            carrying = [link.a[1] for link in self.plan.links if link.a[0] == switch.name and link.carries]
-            return BondDriver(switch, namespace, carrying)
+            return BondDriver(switch, namespace, self._active_ports(switch))
         if is_cable(switch.name):
             return DirectCable(switch, namespace, self.loop)
         if vxlan is not None:
@@ -106,6 +105,12 @@ class DriverFactory:
                 return EmulatedSwitch(switch, namespace, self.loop, self.clock, self.emit)
             case _:
                 assert_never(switch.data_plane)
+
+    def _active_ports(self, bond: PlanSwitch) -> list[str]:
+        """Return the ports of a bond or pass-through device that are not on standby."""
+        if bond.is_pass_through:
+            return [port.name for port in bond.ports]
+        return [link.a[1] for link in self.plan.links if link.a[0] == bond.name and link.carries]
 
     def _bridge_vlan_driver(self, switch: PlanSwitch, namespace: int) -> SwitchDriver:
         if vlans := self.real.vlans.get(switch.querier_group):
