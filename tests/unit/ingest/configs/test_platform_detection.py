@@ -55,6 +55,15 @@ def test_platforms_that_fit_equally_are_listed():
     assert (recent.platform.name, recent.other_platforms) == ("junos-els", ())
 
 
+@pytest.mark.parametrize(
+    ("release", "platform"),
+    [("11.4R7", "junos"), ("12.1X46-D86", "junos"), ("12.3X48-D105", "junos"), ("15.1X49-D170", "junos-els")],
+)
+def test_release_identifies_a_junos_router_without_vlans(release, platform):
+    router = parse(f"set version {release}|set protocols igmp interface ge-0/0/1.20 version 2")
+    assert (router.platform.name, router.other_platforms) == (platform, ())
+
+
 @pytest.mark.parametrize(("header", "count"), [("", 1), ("boot-start-marker|", 0)])
 def test_uncertain_platform_is_an_assumption(header, count):
     codes = [assumption.code for assumption in draft([parse(header + UNKNOWN_VENDOR)]).assumptions]

@@ -135,8 +135,13 @@ _ELS = (
     r"interface-mode (?:trunk|access);|l3-interface irb\.|irb \{|l2-querier"
     r"|set interfaces irb |set (?:\S+ ){1,9}(?:interface-mode |l3-interface irb\.|l2-querier )"
 )
-_ELS_RELEASE = r"(?:set )?version (?:1[6-9]|[2-9]\d)\."
-"""Matches the releases after 15.1, the last release for switches with the legacy syntax."""
+_LEGACY_RELEASE = r"(?:set )?version (?:1[01]\.|12\.(?=[12][A-Z]|3X48))"
+"""Matches the releases that predate ELS, and 12.3X48 for the SRX. A router may show no other difference."""
+_ELS_RELEASE = r"(?:set )?version (?:(?:1[6-9]|[2-9]\d)\.|15\.(?=1X49))"
+"""Matches the releases after 15.1, the last release for switches with the legacy syntax.
+
+It also matches 15.1X49, in which the SRX changed to ELS.
+"""
 PLATFORMS = (
     Platform(
         name="junos",
@@ -145,7 +150,7 @@ PLATFORMS = (
         names_vlans=True,
         header=_ETHERNET,
         read=_read,
-        marks=(f"{_CONCLUSIVE_MARKS}|{_OLDER}", *_OTHERS),
+        marks=(f"{_CONCLUSIVE_MARKS}|{_OLDER}", f"{_OTHERS[0]}|{_LEGACY_RELEASE}", _OTHERS[1]),
     ),
     Platform(
         name="junos-els",
