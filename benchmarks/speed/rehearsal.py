@@ -1,22 +1,48 @@
-"""Time `mcast rehearse` on a rollout that adds a second corosync link to a Proxmox VE cluster.
+"""Time `mcast rehearse` on unicast rollouts and on the repair of a multicast cluster.
 
-python benchmarks/speed/rehearsal.py [--nodes 4 16]
+python benchmarks/speed/rehearsal.py [--nodes 4 16] [--baseline CHECKOUT] [--only unicast|multicast]
 
-Each node has one card on each of two switches. The rollout changes both switches, the network of every node
-and corosync.conf. The labs require corosync and "mcast kernel build". The targets on two idle cores are two
-minutes for 4 nodes and ten minutes for 16. The exit code is 1 if a rehearsal does not pass.
+The unicast rollout adds a second corosync link to a Proxmox VE cluster. Each node has one card on each of two
+switches. The rollout changes both switches, the network of every node and corosync.conf. The targets on two
+idle cores are two minutes for 4 nodes and ten minutes for 16.
+
+--baseline also runs each unicast rollout with the code of another checkout, and prints the ratio of the CPU
+times. The target is at most 1.5. The CPU time includes all child processes.
+
+The multicast rollout is examples/querier, which adds a querier for 4 nodes. Its target is two minutes.
+
+The labs require corosync and "mcast kernel build". The exit code is 1 if a rehearsal does not pass.
 """
 
 from __future__ import annotations
 
 import argparse
+import ctypes
 import json
+import os
 import resource
 import subprocess
 import sys
 import tempfile
 import time
+from contextlib import suppress
+from dataclasses import dataclass
 from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+_PR_SET_CHILD_SUBREAPER = 36
+_ORPHAN_TIMEOUT_S = 10.0
+
+
+@dataclass(frozen=True, kw_only=True)
+class Measurement:
+    """The cost and the result of one rehearsal."""
+
+    step_count: int
+    elapsed_s: float
+    cpu_s: float
+    verdict: str
+    is_passed: bool
 
 
 def corosync_conf(nodes: range, links: range) -> str:
@@ -64,26 +90,95 @@ def cpu_s() -> float:
     return usage.ru_utime + usage.ru_stime
 
 
+def adopt_orphans() -> None:
+    """Become the parent of orphaned descendants, whose CPU time would otherwise not be counted."""
+    if ctypes.CDLL(None, use_errno=True).prctl(_PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0):
+        raise OSError(ctypes.get_errno(), "cannot become a child subreaper")
+
+
+def reap_orphans() -> None:
+    """Wait for the adopted processes. The kernel adds the CPU time of a child when it is reaped."""
+    deadline_s = time.monotonic() + _ORPHAN_TIMEOUT_S
+    with suppress(ChildProcessError):  # No child is left.
+        while time.monotonic() < deadline_s:
+            pid, _status = os.waitpid(-1, os.WNOHANG)
+            if not pid:
+                time.sleep(0.05)
+        print("warning: a child process is still running, and its CPU time is missing", file=sys.stderr)
+
+
+def run_python(checkout: Path, folder: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
+    """Run this interpreter with the package of a checkout."""
+    environment = os.environ | {"PYTHONPATH": str(checkout / "harness")}
+    command = (sys.executable, *arguments)
+    return subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, check=False)
+
+
+def prepare(checkout: Path) -> None:
+    """Check that a checkout's package is the one that gets imported, and compile it before it is timed."""
+    package = checkout / "harness/multicast_harness"
+    done = run_python(checkout, ROOT, "-c", "import multicast_harness; print(multicast_harness.__path__[0])")
+    if done.stdout.strip() != str(package):
+        sys.exit(f"cannot import {package}; give the root folder of a checkout")
+    run_python(checkout, ROOT, "-m", "compileall", "-q", str(package))
+
+
+def measure(title: str, checkout: Path, folder: Path) -> Measurement:
+    """Rehearse the rollout from "old" to "new" in a folder, and print a row of the table."""
+    began_s, used_s = time.monotonic(), cpu_s()
+    done = run_python(checkout, folder, "-m", "multicast_harness", "rehearse", "--json", "old", "new")
+    elapsed_s = time.monotonic() - began_s
+    reap_orphans()
+    if not done.stdout:
+        sys.exit(done.stderr)
+    result = json.loads(done.stdout)
+    found = Measurement(
+        step_count=len(result["runbook"]["steps"]),
+        elapsed_s=elapsed_s,
+        cpu_s=cpu_s() - used_s,
+        verdict=result["verdict"],
+        is_passed=done.returncode == 0,
+    )
+    times = f"{found.elapsed_s:>7.1f} s {found.cpu_s:>7.1f} s"
+    print(f"{title:<28} {found.step_count:>5} {times}  {found.verdict}", flush=True)
+    return found
+
+
+def measure_unicast(node_count: int, baseline: Path | None) -> list[Measurement]:
+    """Rehearse the unicast rollout with this checkout, and then with the baseline if there is one."""
+    title = f"unicast, {node_count} nodes"
+    with tempfile.TemporaryDirectory() as name:
+        folder = Path(name)
+        write_site(folder / "old", range(1, node_count + 1), range(1))
+        write_site(folder / "new", range(1, node_count + 1), range(2))
+        current = measure(title, ROOT, folder)
+        if baseline is None:
+            return [current]
+        earlier = measure(f"{title}, baseline", baseline, folder)
+    print(f"{title}: {current.cpu_s / earlier.cpu_s:.2f} times the CPU time of the baseline", flush=True)
+    return [current, earlier]
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    parser.add_argument("--nodes", type=int, nargs="+", default=[4, 16])
-    print(f"{'nodes':>5} {'steps':>5} {'elapsed':>9} {'CPU':>9}  result")
-    exit_codes = []
-    for count in parser.parse_args().nodes:
-        with tempfile.TemporaryDirectory() as folder:
-            write_site(Path(folder, "old"), range(1, count + 1), range(1))
-            write_site(Path(folder, "new"), range(1, count + 1), range(2))
-            command = (sys.executable, "-m", "multicast_harness", "rehearse", "--json", "old", "new")
-            began_s, used_s = time.monotonic(), cpu_s()
-            done = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
-        result = json.loads(done.stdout or sys.exit(done.stderr))
-        print(
-            f"{count:>5} {len(result['runbook']['steps']):>5} {time.monotonic() - began_s:>7.0f} s "
-            f"{cpu_s() - used_s:>7.0f} s  {result['verdict']}",
-            flush=True,
-        )
-        exit_codes.append(done.returncode)
-    return int(any(exit_codes))
+    parser.add_argument("--nodes", type=int, nargs="+", default=[4, 16], help="the sizes of unicast clusters")
+    parser.add_argument("--baseline", type=Path, metavar="CHECKOUT", help="an earlier checkout to compare")
+    parser.add_argument("--only", choices=("unicast", "multicast"), help="measure only these rollouts")
+    arguments = parser.parse_args()
+    baseline = arguments.baseline and arguments.baseline.resolve()
+    adopt_orphans()
+    prepare(ROOT)
+    if baseline:
+        prepare(baseline)
+
+    print(f"{'rollout':<28} {'steps':>5} {'elapsed':>9} {'CPU':>9}  result")
+    measurements = []
+    if arguments.only != "multicast":
+        for node_count in arguments.nodes:
+            measurements += measure_unicast(node_count, baseline)
+    if arguments.only != "unicast":
+        measurements.append(measure("multicast, 4 nodes", ROOT, ROOT / "examples/querier"))
+    return 0 if all(measurement.is_passed for measurement in measurements) else 1
 
 
 if __name__ == "__main__":
