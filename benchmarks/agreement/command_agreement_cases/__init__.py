@@ -1,0 +1,1 @@
+"""The changes and the scoring of command_agreement.py."""
