@@ -15,6 +15,7 @@ import sys
 from pathlib import Path
 
 from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.scenario.cluster_config.old_versions import corosync_3_errors
 from multicast_harness._internal.scenario.cluster_config.read import read
 
 FLAG = ("0", "1", "1", "1", "yes", "2", "256")
@@ -153,10 +154,10 @@ def corosync_error(config: str) -> str:
 
 def harness_error(config: str) -> str:
     try:
-        read(config, Path("corosync.conf"))
+        parsed = read(config, Path("corosync.conf"))
     except ScenarioError as error:
         return error.problems[0].message
-    return ""
+    return next((problem.message for problem in corosync_3_errors(parsed, Path("corosync.conf"))), "")
 
 
 def main() -> int:

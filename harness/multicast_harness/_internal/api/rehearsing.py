@@ -22,6 +22,7 @@ from multicast_harness._internal.workflows.rehearsal.coverage import without_app
 from multicast_harness._internal.workflows.rehearsal.given_steps import read_steps
 from multicast_harness._internal.workflows.rehearsal.runbook import Rehearsal
 from multicast_harness._internal.workflows.rehearsal.workflow import Request, run_rehearsal
+from multicast_harness._internal.workflows.rollout.cluster_versions import NoClusterError
 from multicast_harness._internal.workflows.rollout.gate import ChangeCheck
 from multicast_harness._internal.workflows.rollout.load_check import (
     check_loading,
@@ -29,7 +30,7 @@ from multicast_harness._internal.workflows.rollout.load_check import (
     load_in_namespace,
 )
 from multicast_harness._internal.workflows.rollout.losses import IntendedLoss
-from multicast_harness._internal.workflows.rollout.needs.versions import NoClusterError, resolve_versions
+from multicast_harness._internal.workflows.rollout.needs.versions import resolve_versions
 from multicast_harness._internal.workflows.rollout.snapshot_files import read_snapshots
 
 
@@ -87,7 +88,7 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     try:
         versions = resolve_versions([*sites, *further], fencing, options.flows, options.ignored)
     except NoClusterError as error:
-        raise InputFileError(f"{error}; a rehearsal needs it, whereas mcast check-change does not") from error
+        raise InputFileError(f"{error}; mcast check-change can still compare the files") from error
 
     on_progress("checking the new state")
     check = ChangeCheck(*sites, fencing=fencing, needs=options)

@@ -205,12 +205,19 @@ class ClusterConfig:
     rrp_mode: str = ""
     qdevice: str = ""
     """The model of the quorum device, or "disk" for the quorum disk of cman."""
+    major_version: int = field(default=3, repr=False)
+    """The version of corosync that runs the file. Parsers cannot know it, so ``for_version`` sets it."""
     text: str = field(default="", compare=False, repr=False)
     """The text of the file, which may contain secrets."""
     errors: tuple[Problem, ...] = field(default=(), compare=False)
     """The syntax errors and invalid values. An excerpt usually has some, and its other values are usable."""
     rejections: tuple[Problem, ...] = field(default=(), compare=False)
     """The rules that a corosync.conf without ``errors`` violates, so that corosync would not start."""
+
+    @property
+    def file_name(self) -> str:
+        """The usual name of the file."""
+        return "cluster.conf" if self.program is Program.CMAN else "corosync.conf"
 
     @property
     def token_s(self) -> float:

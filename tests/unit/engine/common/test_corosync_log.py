@@ -12,6 +12,7 @@ from multicast_harness._internal.engine.common.corosync_log import (
     LinkLogged,
     MtuLogged,
     RingLogged,
+    StartFailed,
     configuration,
 )
 from multicast_harness._internal.engine.common.probe_programs import programs_of
@@ -79,6 +80,19 @@ Dec 18 17:23:40.000 notice  [TOTEM ] A processor failed, forming new configurati
 Dec 18 17:23:41.000 notice  [TOTEM ] A new membership (7.21) was formed. Members joined: 12 left: 3 12
 Dec 18 17:23:42.000 notice  [TOTEM ] A new membership (7.25) was formed. Members
 """
+
+
+def test_failed_start_is_reported_with_the_last_message_before_the_exit():
+    lines = CorosyncLines(RING)
+    log = (
+        "Dec 18 17:23:37.100 error   [MAIN  ] parse error in config: No multicast port specified",
+        "Dec 18 17:23:37.100 error   [MAIN  ] Corosync Cluster Engine exiting with status 8 at main.c:1445.",
+        "corosync: failed to start",
+    )
+
+    events = [event for line in log for event in lines.feed(line)]
+
+    assert events[-1] == StartFailed(message="parse error in config: No multicast port specified")
 
 
 def test_log_is_parsed_into_ring_quorum_link_and_message_events():

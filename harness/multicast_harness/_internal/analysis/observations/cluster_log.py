@@ -18,6 +18,7 @@ from multicast_harness._internal.analysis.observations.model import (
     ClusterQuorum,
     ClusterReload,
     ClusterReloadRejected,
+    ClusterStartFailed,
     FencingReady,
     ToolEnded,
     ToolRecord,
@@ -56,6 +57,7 @@ class ClusterLog:
         self.rejected_reloads = tuple(
             record for record in records if isinstance(record, ClusterReloadRejected)
         )
+        self.failed_starts = tuple(record for record in records if isinstance(record, ClusterStartFailed))
         self._applied_s = _find_applied_reloads(records)
         for report in records:
             if isinstance(report, ClusterQuorum):

@@ -360,6 +360,13 @@ class ClusterReloadRejected(ToolRecord):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class ClusterStartFailed(ToolRecord):
+    """The last message of a node's corosync that exited before it accepted any client."""
+
+    message: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class FencingReady(ToolRecord):
     """A record that the fencing software on a cluster node has taken effect."""
 

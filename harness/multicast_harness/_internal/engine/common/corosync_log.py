@@ -24,6 +24,10 @@ from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.site import corosync_messages as messages
 from multicast_harness._internal.site.cluster import Transport
 
+FAILED_TO_START = "corosync: failed to start"
+"""The line that the script prints if corosync exits before it accepts a client."""
+_LOG_PREFIX = re.compile(r"^.*?\[[A-Z]+ *\] ")
+_NOT_A_REASON = re.compile(r"Corosync Cluster Engine exiting with status|^application: |^\s*$")
 _QUORUM = re.compile(r"^votequorum: quorate=(?P<quorate>yes|no) votes=(?P<votes>\d+) expected=(?P<all>\d+)$")
 _HOST = re.compile(r"^application: host (?P<name>\S+) id=(?P<id>\d+)$")
 _PEERS = re.compile(r"^application: peers (?P<addresses>[0-9a-f.: ]+)$")
@@ -120,6 +124,13 @@ class ReloadNoted(Event):
     message: str
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class StartFailed(Event):
+    """An event for a corosync that exited during its start. ``message`` is its last message."""
+
+    message: str
+
+
 def reject_request(reason: str) -> tuple[Event, ...]:
     """Return the events for a reload request that did not reach corosync."""
     return ReloadRejected(message=reason, is_fatal=True, was_received=False), ReloadNoted(message=reason)
@@ -139,11 +150,16 @@ class CorosyncLines:
         self._is_reloading = False
         """Whether corosync has received a reload request, and the last reload has not failed."""
         self._is_noted = False
+        self._last_message = ""
         self._may_race = tool.transport is Transport.UDP
         """Whether an abort would be attributed to starting all nodes at once, rather than to the scenario."""
 
     def feed(self, line: str) -> Iterable[ProbeEvent | Event]:
         """Parse a line and return its events."""
+        if line == FAILED_TO_START:
+            return (StartFailed(message=_LOG_PREFIX.sub("", self._last_message).strip()),)
+        if not _NOT_A_REASON.search(line):
+            self._last_message = line
         if events := self._parse_reload(line):
             return events
         event = self._parse_status(line) or self._parse_log(line)

@@ -13,6 +13,7 @@ from multicast_harness._internal.analysis.observations.model import (
     ClusterMtu,
     ClusterReload,
     ClusterReloadRejected,
+    ClusterStartFailed,
     FencingReady,
     HostDisturbance,
     Remark,
@@ -20,6 +21,7 @@ from multicast_harness._internal.analysis.observations.model import (
 )
 from multicast_harness._internal.engine.common.corosync_config import node_files, node_name
 from multicast_harness._internal.engine.common.corosync_log import (
+    FAILED_TO_START,
     CorosyncLines,
     LinkLogged,
     MtuLogged,
@@ -27,6 +29,7 @@ from multicast_harness._internal.engine.common.corosync_log import (
     ReloadNoted,
     ReloadRejected,
     RingLogged,
+    StartFailed,
     _DaemonExited,
     _FencingStarted,
     _StartAborted,
@@ -224,6 +227,10 @@ def _reload_rejected(event: ReloadRejected, when: EventContext) -> ClusterReload
     )
 
 
+def _start_failed(event: StartFailed, when: EventContext) -> ClusterStartFailed:
+    return ClusterStartFailed(at_s=when.at_s, tool=when.tool, host=when.host, message=event.message)
+
+
 def _reload_note(event: ReloadNoted, when: EventContext) -> Remark:
     text = f"corosync on {when.host} did not apply all of the reload at {when.at_s:.1f} s: {event.message}"
     return Remark(at_s=when.at_s, text=text)
@@ -236,6 +243,7 @@ LOGGED_RECORDS: Mapping[type[Event], RecordConverter] = {
     ReloadLogged: _reload,
     ReloadRejected: _reload_rejected,
     ReloadNoted: _reload_note,
+    StartFailed: _start_failed,
     _StartAborted: _aborted,
     _DaemonExited: _daemon_exited,
     _FencingStarted: _fencing_ready,
@@ -253,7 +261,7 @@ INSTALLED_COROSYNC = InstalledProgram(
     deliberate_exits=(
         "is different than my config version",  # cmap_sync_activate in exec/cmap.c
         "Shutting down and staying down after fatal error",  # Pacemaker, which then stops corosync
-        "corosync: failed to start",  # printed by the script
+        FAILED_TO_START,
     ),
     keeps_answers=False,
 )

@@ -19,12 +19,17 @@ def guess_fencing(
     source = next((found.ledger.source for found in files if found.device.cluster is not None), None)
     if cluster is None or source is None or cluster.program is not Program.COROSYNC:
         return "", ()
-    has_proxmox_bridge = any(name.startswith("vmbr") for found in files for name in found.device.bridges)
+    has_bridge = has_proxmox_bridge(files)
     policy, sign = "pacemaker", "nothing indicates Proxmox VE"
-    if has_proxmox_bridge:
+    if has_bridge:
         policy, sign = "proxmox", "a host has a vmbr bridge, as in Proxmox VE"
     elif cluster.version is not None:
         policy, sign = "proxmox", "the file sets config_version, as Proxmox VE does"
     reason = f"the fencing policy is assumed to be {policy}, because {sign}"
     guess = AssumptionCode.FENCING_POLICY.assumption(file=source, reason=reason)
-    return policy, (guess.with_parameters(evidence="strong") if has_proxmox_bridge else guess,)
+    return policy, (guess.with_parameters(evidence="strong") if has_bridge else guess,)
+
+
+def has_proxmox_bridge(files: Sequence[Configuration]) -> bool:
+    """Return whether a host has a bridge with one of the names that Proxmox VE uses."""
+    return any(name.startswith("vmbr") for found in files for name in found.device.bridges)

@@ -27,7 +27,7 @@ from multicast_harness._internal.site.cluster import (
     QuorumOptions,
     Transport,
 )
-from multicast_harness._internal.site.corosync_keys import Key, Use, find_key, key_names, split_key
+from multicast_harness._internal.site.corosync_keys import ONLY_KNET, Key, Use, find_key, key_names, split_key
 
 REJECTED = "corosync would not start, because "
 
@@ -89,9 +89,32 @@ def is_votequorum(cmap: Cmap) -> bool:
 
 def is_for_corosync_2(cmap: Cmap) -> bool:
     """Return whether a corosync.conf relies on keys or defaults that corosync 3 replaced."""
-    return "totem.transport" not in cmap or any(
-        split_key(key)[1] in {"ringnumber", "rrp_mode", "compatibility"} for key in cmap
+    names = {split_key(key)[1] for key in cmap}
+    if "totem.transport" not in cmap or names & {"ringnumber", "rrp_mode", "compatibility"}:
+        return True
+    # The tools of corosync 2 write secauth or sha1, whereas those of corosync 3 write a key of their own.
+    has_old_encryption = text(cmap, "totem.secauth") == "on" or text(cmap, "totem.crypto_hash") == "sha1"
+    return has_old_encryption and not needs_corosync_3(cmap)
+
+
+def needs_corosync_3(cmap: Cmap) -> bool:
+    """Return whether a corosync.conf has a key or a value that corosync 2 does not know."""
+    names = {split_key(key)[1] for key in cmap}
+    return (
+        text(cmap, "totem.transport") == Transport.KNET
+        or text(cmap, "totem.ip_version") in {"ipv4-6", "ipv6-4"}
+        or not names.isdisjoint({*ONLY_KNET, "cluster_uuid"})
     )
+
+
+def corosync_3_conflicts(cmap: Cmap, config: ClusterConfig) -> Iterator[tuple[str, str]]:
+    """Yield (key, violated rule) for each setting that corosync 2 accepts, but corosync 3 does not."""
+    if config.transport is Transport.KNET:
+        return
+    if len(config.knet.links) > 1:
+        yield "totem.transport", "corosync 3 supports a second link only with the knet transport"
+    if (config.knet.cipher, config.knet.hash) != ("none", "none"):
+        yield _crypto_key(cmap), "corosync 3 supports encryption only with the knet transport"
 
 
 def quorum_conflicts(
@@ -224,18 +247,18 @@ def _invalid_timers(cmap: Cmap, nodes: int) -> Iterator[tuple[str, str]]:
         yield "totem.token_warning", "token_warning must be a percentage from 0 to 100"
 
 
+def _crypto_key(cmap: Cmap) -> str:
+    keys = (f"totem.{name}" for name in ("crypto_cipher", "crypto_hash", "secauth"))
+    return next((key for key in keys if key in cmap), "")
+
+
 def _invalid_transport(cmap: Cmap, config: ClusterConfig) -> Iterator[tuple[str, str]]:
-    cipher, digest = config.knet.cipher, config.knet.hash
-    crypto = (f"totem.{name}" for name in ("crypto_cipher", "crypto_hash", "secauth"))
-    crypto_key = next((key for key in crypto if key in cmap), "")
-    if cipher != "none" and digest == "none":
-        yield crypto_key, "encryption with crypto_cipher also requires crypto_hash"
-    if config.transport is Transport.KNET or is_for_corosync_2(cmap):
+    if config.knet.cipher != "none" and config.knet.hash == "none":
+        yield _crypto_key(cmap), "encryption with crypto_cipher also requires crypto_hash"
+    if is_for_corosync_2(cmap):
         return
-    if len(config.knet.links) > 1:
-        yield "totem.transport", "corosync 3 supports a second link only with the knet transport"
-    if (cipher, digest) != ("none", "none"):
-        yield crypto_key, f"corosync 3 supports encryption only with the knet transport; {_COROSYNC_2_HINT}"
+    for key, rule in corosync_3_conflicts(cmap, config):
+        yield key, rule if key == "totem.transport" else f"{rule}; {_COROSYNC_2_HINT}"
 
 
 def _invalid_interfaces(cmap: Cmap, config: ClusterConfig) -> Iterator[tuple[str, str]]:

@@ -42,6 +42,11 @@ def without_secrets(text: str, omit: tuple[str, ...] = ()) -> str:
         root = elements(text, _FILE)
     except ScenarioError:
         return ""
+    return format_elements(root)
+
+
+def format_elements(root: Element) -> str:
+    """Format a parsed cluster.conf without its secrets."""
     return "\n".join(_element_lines(root, CMAN_ROOT, ""))
 
 

@@ -14,7 +14,6 @@ from multicast_harness._internal.ingest.node_firewalls import (
     compile_node_firewall,
     removal_commands,
 )
-from multicast_harness._internal.scenario.cluster_config.editing import resolved_text
 from multicast_harness._internal.site.cluster import ClusterConfig, Transport
 from multicast_harness._internal.site.linux_commands import LinuxCommand, command
 from multicast_harness._internal.workflows.rehearsal.fabric import MAX_MTU, Fabric
@@ -217,7 +216,7 @@ class RehearsalScenario:
         )
 
     def _file_block(self, config: ClusterConfig) -> str:
-        text, omissions = lab_corosync_file(resolved_text(config))
+        text, omissions = lab_corosync_file(config)
         self.assumptions |= dict.fromkeys(omissions)
         if text not in self._files:
             self._files[text] = f"corosync-conf-{len(self._files) + 1}"

@@ -37,6 +37,7 @@ from multicast_harness._internal.workflows.rollout.cluster_check import (
     ClusterComparison,
     IsRepaired,
 )
+from multicast_harness._internal.workflows.rollout.cluster_versions import version_errors
 from multicast_harness._internal.workflows.rollout.comparison import Comparison, compare
 from multicast_harness._internal.workflows.rollout.config_version import StaleVersion, stale_versions
 from multicast_harness._internal.workflows.rollout.deliberate_moves import DeliberateMoves
@@ -358,6 +359,9 @@ class ChangeCheck:
             if isinstance(file.error, ScenarioError):
                 reason = redact(str(file.error.problems[0]))
                 yield Rejection(reason=reason, responsible=self._blame_rejection(file.name))
+        for problem in version_errors(self._before, self._after):
+            culprit = Culprit(file=str(problem.file), line=problem.line, change="")
+            yield Rejection(reason=problem.message, responsible=(culprit,))
         for found in (stale.finding for stale in self._stale_versions if stale.is_refused):
             yield Rejection(
                 reason=found.reason,

@@ -10,6 +10,7 @@ from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.text import join_names
+from multicast_harness._internal.workflows.rollout.cluster_versions import NoClusterError
 from multicast_harness._internal.workflows.rollout.comparison import Comparison
 from multicast_harness._internal.workflows.rollout.line_diff import Unverified
 from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment, NeedResult
@@ -17,11 +18,7 @@ from multicast_harness._internal.workflows.rollout.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.rollout.needs.delivery import Health
 from multicast_harness._internal.workflows.rollout.needs.flows import NamedFlow
 from multicast_harness._internal.workflows.rollout.needs.state import cluster_nodes
-from multicast_harness._internal.workflows.rollout.needs.versions import (
-    NoClusterError,
-    Versions,
-    resolve_versions,
-)
+from multicast_harness._internal.workflows.rollout.needs.versions import Versions, resolve_versions
 from multicast_harness._internal.workflows.rollout.ordering.differences import switch_differs
 from multicast_harness._internal.workflows.rollout.ordering.search import Goal, Order, OrderSearch
 from multicast_harness._internal.workflows.rollout.ordering.steps import (

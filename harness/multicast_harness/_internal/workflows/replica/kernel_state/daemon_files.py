@@ -20,7 +20,10 @@ from multicast_harness._internal.diagnostics.diagnosis.corosync_settings import 
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.scenario.cluster_config import cmap, sections
 from multicast_harness._internal.scenario.cluster_config.corosync_safety import LAB_SETTINGS, classify_lines
+from multicast_harness._internal.scenario.cluster_config.editing import corosync_text
+from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION, OLD_TOKEN_MS
 from multicast_harness._internal.secrets import HIDDEN, scrub_configuration
+from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.corosync_keys import HEADER, Trait, has_trait, split_key
 from multicast_harness._internal.site.firewall import block_range, count_open_braces
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostState
@@ -30,7 +33,7 @@ COROSYNC = "/etc/corosync/corosync.conf"
 AUTHKEY = "/etc/corosync/authkey"
 KEEPALIVED = "/etc/keepalived/keepalived.conf"
 
-_VERSION_2_DEFAULTS = {"transport": "udp", "token": "1000", "ip_version": "ipv4"}
+_VERSION_2_DEFAULTS = {"transport": "udp", "token": str(OLD_TOKEN_MS), "ip_version": "ipv4"}
 _RUNNING_KEY = re.compile(r"(?m)^((?:totem|quorum|nodelist\.node)\.\S+) \(\w+\) = (.*?) *$")
 
 _KEEPALIVED_TOKEN = re.compile(r"[{}]|(?:\"[^\"]*\"|\$\{\w+\}|[^{}])+")
@@ -96,11 +99,14 @@ def read_daemon_files(host: str, members: Sequence[Member]) -> HostState:
     return HostState(name=host, documents=files.documents, assumptions=tuple(files.assumptions))
 
 
-def lab_corosync_file(text: str) -> tuple[str, list[Assumption]]:
-    """Return a corosync.conf that a lab may run, and the assumptions about the settings that it lacks."""
-    member = Member(name="corosync.conf", opener=io.BytesIO, path=COROSYNC).with_text(text)
+def lab_corosync_file(config: ClusterConfig) -> tuple[str, list[Assumption]]:
+    """Return a corosync.conf that a lab may run, and the assumptions about the settings that it lacks.
+
+    A configuration of cman or corosync 2 is translated for corosync 3.
+    """
+    member = Member(name=config.file_name, opener=io.BytesIO, path=COROSYNC).with_text(corosync_text(config))
     files = _Files(host="", members=[member])
-    _read_corosync(files, member)
+    _read_corosync(files, member, config.major_version)
     lines = filter(None, files.documents.get(COROSYNC, "").splitlines())
     omissions = (entry for entry in files.assumptions if entry.code is AssumptionCode.STATE_NOT_RESTORED)
     return "\n".join(lines) + "\n", [replace(entry, line=0) for entry in omissions]
@@ -135,13 +141,15 @@ def _read_hosts(files: _Files) -> None:
         files.documents[HOSTS] = "\n".join(lines) + "\n"
 
 
-def _read_corosync(files: _Files, member: Member) -> None:
+def _read_corosync(files: _Files, member: Member, major_version: int | None = None) -> None:
     text = scrub_configuration(member.text())
     root = sections.parse(text, Path(member.name), [])
     settings = cmap.flatten(root)
     running = files.output("corosync-cmapctl")
     version = re.search(r"version '(\d)", files.output("corosync -v"))
     is_old = version[1] in "12" if version else "totem.rrp_mode" in settings or ".pg.mrp." in running
+    if major_version is not None:
+        is_old = major_version < CURRENT_VERSION
     if changed := ", ".join(islice(_changed_keys(settings, running, 2 if is_old else 3), 4)):
         files.note(member, f"the replica uses this file, but the running corosync differs in {changed}")
     lines, added = _allowed_corosync_lines(files, member, text), dict(LAB_SETTINGS)

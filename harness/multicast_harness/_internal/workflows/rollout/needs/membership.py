@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 
 import networkx as nx
 
-from multicast_harness._internal.site.cluster import ClusterConfig, Transport
+from multicast_harness._internal.site.cluster import ClusterConfig, Program, Transport
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.rollout.needs.state import SiteState, cluster_nodes
 
@@ -54,7 +54,7 @@ def incompatibility(own: ClusterConfig, other: ClusterConfig) -> str:
         "transport": (own.transport, other.transport),
         "encryption": ((own.knet.cipher, own.knet.hash), (other.knet.cipher, other.knet.hash)),
     }
-    if own.transport is Transport.KNET and own.knet.hash != "none":
+    if own.program is Program.CMAN or (own.transport is Transport.KNET and own.knet.hash != "none"):
         settings["cluster name"] = own.name, other.name
     if own.transport is not Transport.KNET:
         settings["port"] = own.port, other.port

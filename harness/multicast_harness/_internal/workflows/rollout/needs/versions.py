@@ -7,10 +7,9 @@ from dataclasses import dataclass, replace
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface, ip_network
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.errors import ArgumentError, HarnessError
-from multicast_harness._internal.ingest.cluster_inputs import identify_nodes
+from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.fencing import guess_fencing
+from multicast_harness._internal.ingest.draft.fencing import guess_fencing, has_proxmox_bridge
 from multicast_harness._internal.ingest.draft.hosts.uplinks import possible_host_names
 from multicast_harness._internal.ingest.draft.progress import named_switches
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host, create_stand_in
@@ -25,6 +24,10 @@ from multicast_harness._internal.site.devices import STANDARD_MTU
 from multicast_harness._internal.site.hosts import HostRoute
 from multicast_harness._internal.site.names import base_name, match_device_name, to_scenario_name
 from multicast_harness._internal.text import abbreviate
+from multicast_harness._internal.workflows.rollout.cluster_versions import (
+    resolve_clusters,
+    version_assumptions,
+)
 from multicast_harness._internal.workflows.rollout.hosts.card_names import renamed_cards
 from multicast_harness._internal.workflows.rollout.hosts.state import inactive_interfaces
 from multicast_harness._internal.workflows.rollout.needs.flows import NamedFlow
@@ -44,10 +47,6 @@ PUBLIC, CLUSTER = "public", "cluster"
 """The names of Ceph's networks."""
 _USUAL_PREFIX = {4: 24, 6: 64}
 _MAX_NAMED = 6
-
-
-class NoClusterError(HarnessError):
-    """Raised when the input has no corosync.conf with a node list, so that it has no needs."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -74,10 +73,7 @@ def resolve_versions(
 class _Resolver:
     def __init__(self, sites: Sequence[Site], flows: Sequence[NamedFlow]) -> None:
         self._sites, self._flows = sites, flows
-        first = _cluster(sites[0], sites[0])
-        if first is None or first.program is not Program.COROSYNC or not first.nodes:
-            raise NoClusterError("OLD has no corosync.conf with a node list")
-        self._clusters = [_cluster(site, sites[0]) or first for site in sites]
+        self._clusters = resolve_clusters(sites)
         self._nodes = tuple(
             dict.fromkeys(name for config in self._clusters for name in cluster_nodes(config))
         )
@@ -114,13 +110,18 @@ class _Resolver:
         for version in zip(hosts, switches, wirings, strict=True):
             cables = [*wirings[-1].cables.values(), *version[2].cables.values()]
             vlans |= reachable_vlans([*version[0].values(), *outside.values()], version[1], cables, links)
+        is_proxmox = (policy or guessed) == "proxmox"
+        if self._clusters[0].program is Program.CMAN:
+            is_proxmox = has_proxmox_bridge(self._sites[0].devices)
+            if not is_proxmox:
+                ignored |= {"api"}  # Such a cluster does not need pcsd.
         setting = Setting(
             nodes=self._nodes,
             links=links,
             vlans=frozenset(vlans),
             mlag_peers=wirings[-1].mlag_peers,
             policy=policy,
-            is_proxmox=(policy or guessed) == "proxmox",
+            is_proxmox=is_proxmox,
             flows=self._resolved_flows(),
             ceph_nodes=self._ceph_nodes(hosts),
             ignored=ignored,
@@ -351,6 +352,7 @@ class _Resolver:
 
     def _guesses(self, state: SiteState) -> Iterator[Assumption]:
         source = next(found.ledger.source for found in self._sites[0].devices if found.device.cluster)
+        yield from version_assumptions(self._sites[0], self._clusters, source)
         code = AssumptionCode.REPLICA_STAND_IN
         stand_ins = [name for name, host in state.hosts.items() if host.configuration is None]
         if nodes := [name for name in stand_ins if name in self._nodes]:
@@ -386,17 +388,6 @@ class _Resolver:
             yield AssumptionCode.NODE_PLACEMENT.assumption(file=source, reason=reason)
         yield from self._firewalls(self._sites[1], list(state.hosts)).unassigned
         yield from state.ceph.assumptions if state.ceph else ()
-
-
-def _cluster(site: Site, old: Site) -> ClusterConfig | None:
-    """Return a site's cluster configuration, with the host names that /etc/hosts resolves replaced."""
-    if site.cluster is None:
-        return None
-    addresses = old.host_addresses | site.host_addresses
-    config = identify_nodes(site.cluster, site.hosts, addresses)
-    if (device := config.quorum.device) is not None:
-        device = replace(device, host=addresses.get(device.host.lower(), device.host))
-    return replace(config, quorum=replace(config.quorum, device=device))
 
 
 def _with_old_names(

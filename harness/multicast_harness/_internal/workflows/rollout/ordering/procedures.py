@@ -24,7 +24,6 @@ from multicast_harness._internal.workflows.rollout.ordering.steps import (
 )
 from multicast_harness._internal.workflows.rollout.ordering.syntax import (
     CLUSTER_FW,
-    COROSYNC_CONF,
     SERVICES,
     StepParser,
     raised_version,
@@ -125,7 +124,7 @@ def with_full_stop(parser: StepParser, start: SiteState, goal: Goal) -> Procedur
 
 def _copy_to_all(verb: str, config: ClusterConfig) -> Step:
     operations = (Operation(action=Action.COPY, device=node, config=config) for node in cluster_nodes(config))
-    return Step(text=f"{verb} {COROSYNC_CONF} on all", operations=tuple(operations))
+    return Step(text=f"{verb} {config.file_name} on all", operations=tuple(operations))
 
 
 def find_rollback(parser: StepParser, state: SiteState) -> Procedure:

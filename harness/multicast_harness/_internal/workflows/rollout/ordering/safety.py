@@ -48,9 +48,12 @@ def predict_harm(
                 f"too few nodes run while corosync restarts on {join_names(restarting)}",
             )
     limit_s = min((config.token_s + config.consensus_s for config in state.running.values()), default=0.0)
+    # A booting node starts corosync only when its links are up.
+    booting = transition.step.devices(Action.POWER_ON)
+    steady = {node: config for node, config in state.running.items() if node not in booting}
     for phase in reversed(list_phases(transition)):
         if phase.until_s + negotiation_s(phase, state) + _LINK_RECOVERY_S >= limit_s:
-            membership = Assessment(phase.state).membership
+            membership = Assessment(replace(phase.state, running=steady)).membership
             if _is_harmed(before.membership, membership, outsiders):
                 return Harm(f"{membership.problem} for a while", phase.cause)
     return None

@@ -26,7 +26,6 @@ from multicast_harness._internal.workflows.rollout.ordering.steps import (
 )
 from multicast_harness._internal.workflows.rollout.ordering.syntax import (
     CLUSTER_FW,
-    COROSYNC_CONF,
     SERVICES,
     StepParser,
     distribute,
@@ -229,7 +228,7 @@ class OrderSearch:
         goal, config = self._goal, self._goal.config
         members = cluster_nodes(config)
         running = [node for node in members if node in state.running]
-        text = " ".join(filter(None, (goal.verb, COROSYNC_CONF, goal.label)))
+        text = " ".join(filter(None, (goal.verb, config.file_name, goal.label)))
         outdated = [node for node in running if not is_same_config(state.files[node], config)]
         if state.running.keys() - members.keys() and not is_complete:
             return  # A node must leave before the others forget it.

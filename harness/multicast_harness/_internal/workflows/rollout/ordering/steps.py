@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from enum import Enum, auto
 
+from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment
 from multicast_harness._internal.workflows.rollout.needs.state import (
@@ -218,13 +219,15 @@ def reload_rejection(running: ClusterConfig, file: ClusterConfig) -> str:
 
 def fixed_changes(running: ClusterConfig, file: ClusterConfig) -> Iterator[str]:
     """Yield the changed settings that a running corosync ignores."""
-    settings = {
+    settings: dict[str, tuple[object, object]] = {
         "transport": (running.transport, file.transport),
         "cluster_name": (running.name, file.name),
         "netmtu": (running.net_mtu, file.net_mtu),
         "mcastaddr": (running.group, file.group if running.transport is file.transport else running.group),
         "mcastport": (running.port, file.port),
     }
+    if running.major_version < CURRENT_VERSION:
+        settings["encryption"] = (running.knet.cipher, running.knet.hash), (file.knet.cipher, file.knet.hash)
     return (name for name, (old, new) in settings.items() if old != new)
 
 
@@ -232,6 +235,8 @@ def _reloaded(running: ClusterConfig, file: ClusterConfig) -> ClusterConfig:
     if not any(fixed_changes(running, file)):
         return file
     kept = replace(file, transport=running.transport, name=running.name, net_mtu=running.net_mtu)
+    if running.major_version < CURRENT_VERSION:
+        kept = replace(kept, major_version=running.major_version, knet=running.knet)
     return replace(kept, group=running.group, port=running.port)
 
 

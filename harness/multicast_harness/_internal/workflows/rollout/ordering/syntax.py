@@ -19,6 +19,7 @@ from multicast_harness._internal.workflows.rollout.ordering import differences
 from multicast_harness._internal.workflows.rollout.ordering.steps import Action, Operation, Step
 
 COROSYNC_CONF, CLUSTER_FW, SERVICES = "corosync.conf", "cluster.fw", "ceph.conf"
+_CLUSTER_FILES = (COROSYNC_CONF, "cluster.conf")
 MAX_WAIT_S = 3600.0
 _RESTART_S = 90.0
 """The default time for which a restarting device is off, which is longer than any watchdog's timeout."""
@@ -139,7 +140,7 @@ class StepParser:
         self, words: Sequence[str], state: SiteState, source: SiteState, *, is_rollback: bool = False
     ) -> list[Operation]:
         match list(words):
-            case [file, "on", *names] if file == COROSYNC_CONF and names:
+            case [file, "on", *names] if file in _CLUSTER_FILES and names:
                 config = self._config(state, source, is_rollback=is_rollback)
                 nodes = self._nodes(names, list(cluster_nodes(config)))
                 return [Operation(action=Action.COPY, device=node, config=config) for node in nodes]
@@ -159,7 +160,7 @@ class StepParser:
                 return [Operation(action=_HOST_PARTS[part], device=name, source=source) for name in names]
         operations: list[Operation] = []
         for word in words:
-            if word == COROSYNC_CONF:
+            if word in _CLUSTER_FILES:
                 operations += distribute(state, self._config(state, source, is_rollback=is_rollback))
             elif word in {CLUSTER_FW, SERVICES, "keepalived.conf"}:
                 action = Action.SHARED_FIREWALL if word == CLUSTER_FW else Action.SERVICES

@@ -1,0 +1,42 @@
+"""Interpret the results of the lab's corosync, which may be newer than that of the site."""
+
+from __future__ import annotations
+
+from itertools import combinations
+
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
+from multicast_harness._internal.site.cluster import ClusterConfig, Program
+from multicast_harness._internal.workflows.rollout.cluster_versions import has_redundant_ring
+from multicast_harness._internal.workflows.rollout.needs.state import SiteState
+
+
+def describe_failed_start(history: History, since_s: float, until_s: float) -> str:
+    """Return a clause that quotes the first corosync that fails to start in a period, or an empty string."""
+    for failure in history.clusters.failed_starts:
+        if since_s <= failure.at_s < until_s:
+            return f'corosync does not start on {failure.host}, and reports "{failure.message}"'
+    return ""
+
+
+def has_hidden_split(state: SiteState) -> bool:
+    """Return whether two running nodes reject each other's packets on the site, but not in a lab.
+
+    The prediction decides in such a state, because a lab runs the files of corosync 2 and cman unencrypted.
+    """
+    for first, second in combinations(state.running.values(), 2):
+        if min(first.major_version, second.major_version) < CURRENT_VERSION and _key(first) != _key(second):
+            return True
+    return False
+
+
+def describe_missing_ring(state: SiteState) -> str:
+    """Return a clause for the verdict of a failure that a second ring may prevent, or an empty string."""
+    if any(map(has_redundant_ring, state.running.values())):
+        return "this result ignores ring 1, because the installed corosync has no redundant ring protocol"
+    return ""
+
+
+def _key(config: ClusterConfig) -> tuple[str, str, str]:
+    """Return the settings that must match, and that the translated file does not enforce."""
+    return config.knet.cipher, config.knet.hash, config.name if config.program is Program.CMAN else ""

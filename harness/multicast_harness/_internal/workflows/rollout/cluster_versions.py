@@ -1,0 +1,154 @@
+"""Determine the cluster configuration of each version of a site, as the site's corosync would run it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import CorosyncVersion
+from multicast_harness._internal.errors import HarnessError, Problem
+from multicast_harness._internal.ingest.cluster_inputs import choose_cluster, identify_nodes
+from multicast_harness._internal.ingest.draft.cluster_networks import parse_ipv4
+from multicast_harness._internal.ingest.draft.hosts.uplinks import ipv4_addresses, possible_host_names
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.scenario.cluster_config.old_versions import (
+    CURRENT_VERSION,
+    corosync_3_errors,
+    for_version,
+    implied_version,
+)
+from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Program, Transport
+
+
+class NoClusterError(HarnessError):
+    """Raised when the input does not show the nodes and votes of a cluster, so that it has no needs."""
+
+
+@dataclass(frozen=True, slots=True)
+class InstalledVersion:
+    """The major version of a site's corosync. ``is_evident`` is false if the input suits other versions."""
+
+    major: int
+    is_evident: bool
+    reason: str
+
+
+def installed_version(site: Site) -> InstalledVersion:
+    """Return the version of corosync that a site runs, according to its command output or its file."""
+    config = site.cluster
+    assert config is not None
+    if config.program is Program.CMAN:
+        return InstalledVersion(1, is_evident=True, reason="cman runs it")
+    reported: set[int] = set()
+    for member in site.inputs.members:
+        if member.command == "corosync -v":
+            facts = site.parser.output(member).facts
+            reported.update(fact.major for fact in facts if isinstance(fact, CorosyncVersion))
+    if len(reported) == 1:
+        return InstalledVersion(reported.pop(), is_evident=True, reason="corosync -v reports it")
+    if (implied := implied_version(config)) is not None:
+        return InstalledVersion(implied, is_evident=True, reason="the file has settings of that version")
+    return InstalledVersion(CURRENT_VERSION, is_evident=False, reason="nothing indicates an older version")
+
+
+def resolve_clusters(sites: Sequence[Site]) -> list[ClusterConfig]:
+    """Return the cluster configuration of each site, with its addresses and defaults filled in.
+
+    The first site is OLD, whose configuration also applies to a site that has none. Raises NoClusterError.
+    """
+    old = sites[0]
+    if old.cluster is None:
+        raise NoClusterError("OLD has no corosync.conf or cluster.conf")
+    installed = installed_version(old).major
+    configs: list[ClusterConfig] = []
+    for site in sites:
+        if site.cluster is None:
+            configs.append(configs[0])
+            continue
+        config = for_version(site.cluster, _version_for(site.cluster, old.cluster, installed))
+        if not config.nodes and config.transport is Transport.UDP:
+            config = replace(config, nodes=_bound_nodes(config, site if site.hosts else old))
+        configs.append(_with_addresses(config, site, old))
+    first = configs[0]
+    if first.qdevice == "disk":
+        raise NoClusterError("the votes of the quorum disk in OLD cannot be evaluated")
+    if not first.nodes:
+        raise NoClusterError("OLD has neither a node list nor the network files of all nodes")
+    return configs
+
+
+def version_errors(old: Site, new: Site) -> Iterator[Problem]:
+    """Yield the settings of NEW that need corosync 2, although the site evidently runs corosync 3."""
+    file = choose_cluster(new.files)
+    if old.cluster is None or file is None or file.cluster is None or file.cluster == old.cluster:
+        return
+    installed = installed_version(old)
+    # Only corosync 3 has kronosnet, which is also its default transport.
+    is_evident = installed.is_evident or old.cluster.transport is Transport.KNET
+    if is_evident and installed.major >= CURRENT_VERSION:
+        yield from corosync_3_errors(file.cluster, file.path)
+
+
+def version_assumptions(old: Site, configs: Sequence[ClusterConfig], source: str) -> Iterator[Assumption]:
+    """Yield the guesses about a cluster that runs an older corosync. ``source`` is the name of its file."""
+    first, code = configs[0], AssumptionCode.CLUSTER_DEFAULT
+    if first.major_version >= CURRENT_VERSION:
+        return
+    reason = (
+        f"the nodes are assumed to run corosync {first.major_version}, because "
+        f"{installed_version(old).reason}"
+    )
+    yield code.assumption(file=source, reason=reason, version=str(first.major_version))
+    if any(config.major_version >= CURRENT_VERSION for config in configs):
+        reason = "corosync 3 is assumed to be installed on each node before it starts with the new file"
+        yield code.assumption(file=source, reason=reason)
+    if old.cluster is not None and not old.cluster.nodes:
+        reason = "the file has no node list, so the hosts in the subnet of bindnetaddr are taken as the nodes"
+        yield AssumptionCode.HOST_IDENTITY.assumption(file=source, reason=reason)
+    if any(map(has_redundant_ring, configs)):
+        reason = "only ring 0 is evaluated, although ring 1 may keep the cluster whole if ring 0 fails"
+        yield AssumptionCode.CLUSTER_SETTING.assumption(file=source, reason=reason)
+    if first.program is Program.CMAN:
+        reason = "the fencing of cman is not evaluated, and it may reset any node that leaves the cluster"
+        yield AssumptionCode.CLUSTER_SETTING.assumption(file=source, reason=reason)
+
+
+def has_redundant_ring(config: ClusterConfig) -> bool:
+    """Return whether a configuration uses the redundant ring protocol, which corosync 3 lacks."""
+    return config.major_version < CURRENT_VERSION and len(config.rings) > 1
+
+
+def _version_for(config: ClusterConfig, old: ClusterConfig, installed: int) -> int:
+    """Return the version that runs a file. A new file may belong to an upgrade."""
+    implied = implied_version(config)
+    if config.program is not old.program:
+        return implied or CURRENT_VERSION
+    is_upgrade = implied == CURRENT_VERSION and implied_version(old) != CURRENT_VERSION
+    return CURRENT_VERSION if is_upgrade else installed
+
+
+def _bound_nodes(config: ClusterConfig, site: Site) -> tuple[ClusterNode, ...]:
+    """Return the hosts that have an address in the subnet of ``bindnetaddr``, as corosync 2 selects it.
+
+    Return no nodes if the input lacks some of the hosts that ``expected_votes`` counts.
+    """
+    bound = parse_ipv4(config.rings[0].net) if config.rings else None
+    if bound is None:
+        return ()
+    nodes = []
+    for host in site.hosts:
+        name = next(iter(possible_host_names(host)), "")
+        addresses = [str(own.ip) for _, own in ipv4_addresses(host.device) if bound in own.network]
+        if name and addresses:
+            nodes.append(ClusterNode(address=addresses[0], name=name, links=((0, addresses[0]),)))
+    return tuple(nodes) if len(nodes) >= max(config.expected_votes or 0, 2) else ()
+
+
+def _with_addresses(config: ClusterConfig, site: Site, old: Site) -> ClusterConfig:
+    """Replace the host names that /etc/hosts resolves."""
+    addresses = old.host_addresses | site.host_addresses
+    config = identify_nodes(config, site.hosts, addresses)
+    if (device := config.quorum.device) is not None:
+        device = replace(device, host=addresses.get(device.host.lower(), device.host))
+    return replace(config, quorum=replace(config.quorum, device=device))
