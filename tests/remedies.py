@@ -269,6 +269,12 @@ _MULTICAST_RULE = "-A INPUT -m addrtype --dst-type MULTICAST -j ACCEPT\n"
 _PORT_RULE = "-A INPUT -p udp -m state --state NEW -m multiport --dports 5404,5405 -j ACCEPT\n"
 _BOTH_RULES = sub(_IPTABLES, "^-A INPUT -j REJECT", rf"{_MULTICAST_RULE}{_PORT_RULE}\g<0>")
 _NEXT_VERSION = sub("corosync.conf", "config_version: 3", "config_version: 4")
+_NEXT_CMAN_VERSION = sub("cluster.conf", 'config_version="4"', 'config_version="5"')
+
+
+def _cman_transport(transport: str) -> Edit:
+    return sub("cluster.conf", 'authkey"/>', f'authkey" transport="{transport}"/>')
+
 
 REMEDIES = (
     Remedy(
@@ -376,5 +382,15 @@ REMEDIES = (
         mistaken=[_NEXT_VERSION, sub("corosync.conf", r"ringnumber: 0\n", r"\g<0>    transport: udpu\n")],
         steps=_FULL_STOP,
         precautions=["corosync.conf"],
+    ),
+    Remedy(
+        name="udpu-in-cluster-conf",
+        site=LAYOUTS / "pve3-cman",
+        fault=[_NO_EX_QUERIER],
+        correct=[_NEXT_CMAN_VERSION, _cman_transport("udpu")],
+        # The transport "udp" is the default, and uses multicast.
+        mistaken=[_NEXT_CMAN_VERSION, _cman_transport("udp")],
+        steps=_FULL_STOP,
+        precautions=["cluster.conf"],
     ),
 )
