@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.plan.checks.expectations import Expectations
@@ -54,6 +55,10 @@ from multicast_harness._internal.plan.workloads.traffic import (
 from multicast_harness._internal.scenario.loader import LoadedVariant, examine
 from multicast_harness._internal.scenario.source.duration import text as seconds
 
+if TYPE_CHECKING:
+    from multicast_harness._internal.plan.reconfiguration.states import PlannedStates
+    from multicast_harness._internal.plan.reconfiguration.union import NetworkUnion
+
 MIN_MARGIN_S = 1.0
 """The minimum time, in seconds, that a run continues after the latest time mentioned in the scenario."""
 
@@ -83,10 +88,13 @@ def build(variant: LoadedVariant, *, ipv6: bool = False, origin: LoadedVariant |
     ``origin`` by changing its timeline, the plan has the same VLANs as the plan of ``origin``. Raises
     ScenarioError listing all errors.
     """
-    variant = with_vxlans(with_direct_cables(variant))
+    written, variant = variant, with_vxlans(with_direct_cables(variant))
     scenario = variant.scenario
     mistakes = ErrorCollector(variant)
     names, network = _plan_devices(variant, origin or variant, mistakes, ipv6=ipv6)
+    states = _plan_states(written, origin or variant, ipv6=ipv6) if len(mistakes) == 0 else None
+    if states is not None:
+        names, network = states.initial.names, states.initial.network
     native_trees = plan_native_trees(scenario.network, names, network, mistakes)
     moments = TimeResolver(scenario.timeline, mistakes)
     streams_found = plan_streams(scenario.traffic, names, moments, mistakes)
@@ -96,10 +104,12 @@ def build(variant: LoadedVariant, *, ipv6: bool = False, origin: LoadedVariant |
     check_late(scenario, tools_found, names, mistakes)
     starting = tuple(starting_steps(scenario.network, names, network, streams_found))
     network = disconnect_late_devices(network, names)
+    union = None if states is None else _merge_states(states, network)
     drafts = Streams(without_late_members(streams_found, names), tools_found)
     programs = tuple(plan_programs(variant, names, network.hosts, mistakes))
-    timeline = Timeline(names, network, drafts, moments, mistakes, starting, programs)
+    timeline = Timeline(names, network, drafts, moments, mistakes, starting, programs, union)
     actions = timeline.read(variant)
+    network = network if union is None else union.network
     check_steps(actions, vxlans, mistakes)
     check_ports(network.hosts, drafts.all, tools_found, timeline.joiners, mistakes)
     expectations = Expectations(variant, names, network, moments, mistakes, programs)
@@ -142,6 +152,7 @@ def build(variant: LoadedVariant, *, ipv6: bool = False, origin: LoadedVariant |
         expectations=expected,
         quirk=scenario.quirk or "",
         disconnections=network.wiring.disconnections,
+        states=() if union is None else union.recorded_states(),
     )
     plan = with_shared_rates(plan)
     if bulk:
@@ -151,6 +162,10 @@ def build(variant: LoadedVariant, *, ipv6: bool = False, origin: LoadedVariant |
         mistakes.raise_all()
     plan = with_shared_carriers(plan)
     assume_unfiltered_routes(scenario.network, plan, mistakes)
+    if union is not None:
+        from multicast_harness._internal.plan.reconfiguration.findings import with_findings  # noqa: PLC0415  most scenarios have no configure steps
+
+        return with_findings(plan, union, mistakes.assumptions, timeline.warnings)
     plan = with_assumptions(plan, variant, names, mistakes.assumptions)
     plan = with_required_switches(plan, variant)
     found = (*network.warnings, *timeline.warnings, *warnings_of(variant, names, plan))
@@ -165,13 +180,27 @@ def build_network(variant: LoadedVariant) -> PlannedNetwork:
     return _plan_devices(variant, variant, ErrorCollector(variant), ipv6=False)[1]
 
 
+def _plan_states(variant: LoadedVariant, origin: LoadedVariant, *, ipv6: bool) -> PlannedStates | None:
+    if not variant.scenario.has_configure_steps:
+        return None
+    from multicast_harness._internal.plan.reconfiguration.states import plan_states  # noqa: PLC0415  most scenarios have no configure steps
+
+    return plan_states(variant, origin, ipv6=ipv6)
+
+
+def _merge_states(states: PlannedStates, at_start: PlannedNetwork) -> NetworkUnion:
+    from multicast_harness._internal.plan.reconfiguration.union import NetworkUnion  # noqa: PLC0415  most scenarios have no configure steps
+
+    return NetworkUnion(replace(states.initial, network=at_start), states.transitions)
+
+
 def _plan_devices(
     variant: LoadedVariant, origin: LoadedVariant, mistakes: ErrorCollector, *, ipv6: bool
 ) -> tuple[Names, PlannedNetwork]:
     scenario = variant.scenario
     names = read_names(scenario.network, mistakes)
     model = None
-    if uses_port_model(scenario.network):
+    if uses_port_model(scenario.network) or scenario.has_configure_steps:
         from multicast_harness._internal.plan.topology.port_model import build_port_model  # noqa: PLC0415  most files have no named ports
 
         model = build_port_model(variant, names, mistakes, origin)

@@ -17,7 +17,7 @@ def device_doubts(plan: Plan, cluster: PlanTool) -> Iterator[str]:
     blocks = (find_block(plan, cluster, node) for node in users)
     for host in dict.fromkeys(block.host for block in blocks if block is not None and not block.rule):
         yield f"the firewall on {host} cannot be evaluated for TCP, and is assumed to accept qnetd's traffic"
-    if users and any(switch.filters for switch in plan.switches):
+    if users and plan.has_filters:
         yield "the TCP connection to qnetd is sent as UDP, so port and bridge filters treat it differently"
     common = device_config(cluster)
     for node in users:

@@ -83,6 +83,7 @@ class LiveScenario:
         """
         try:
             variant = revise_variant(self.variant, early=lambda tree: tree, late=self._apply_steps)
+            _reject_configure_steps(variant)
             plan = build(variant, ipv6=has_ipv6(self.variant.scenario), origin=self.variant)
         except ScenarioError as error:
             own = {step.where.file for step in self.steps}
@@ -223,3 +224,11 @@ def _split_target(place: str, devices: tuple[str, ...]) -> tuple[str, str]:
 
 def _format_problem(problem: Problem) -> str:
     return f"{problem.file}: {problem.message}"
+
+
+def _reject_configure_steps(variant: LoadedVariant) -> None:
+    """Raise ScenarioError for a ``configure`` step, because a running lab cannot gain ports and links."""
+    message = 'a configure step is not supported in a persistent lab; use "mcast run", or a set step'
+    for index, step in enumerate(variant.scenario.timeline):
+        if step.configure is not None:
+            raise ScenarioError((variant.where(("timeline", index, "configure")).problem(message),))

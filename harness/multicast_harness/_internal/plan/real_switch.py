@@ -76,6 +76,10 @@ def with_real_switch(plan: Plan, variant: LoadedVariant, name: str, interfaces: 
     if name not in entries or not domains:
         message = f'{plan.name} has no switch "{name}"; available switches: {", ".join(entries)}'
         raise ArgumentError("real_switch", message)
+    if plan.states:
+        raise ArgumentError(
+            "real_switch", f"{plan.name} has configure steps, which cannot run with a real switch"
+        )
     location = entries[name][0]
     check_device_access(plan, (name,))
     if problems := [variant.where(location, key=True).problem(text) for text in _unsupported(plan, domains)]:

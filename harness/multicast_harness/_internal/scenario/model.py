@@ -131,6 +131,11 @@ class Scenario(Strict):
         description='Named commands and files, which a "linux" section or step includes with "state".',
     )
 
+    @property
+    def has_configure_steps(self) -> bool:
+        """Whether the timeline changes the network with a ``configure`` step."""
+        return any(step.configure is not None for step in self.timeline)
+
 
 class Topology(Strict):
     """A network with parameters. A placeholder such as ``${nodes}`` is replaced by the parameter's value."""

@@ -120,6 +120,8 @@ class Timeline:
                 self._configure(action)
             case ActionKind.RECONFIGURE:
                 network.reconfigure(action.switches, action.live_ports)
+                if action.impaired:
+                    network.impair(action.impaired)
             case ActionKind.LINK_DOWN | ActionKind.LINK_UP:
                 network.set_cable(action.ends, up=action.kind is ActionKind.LINK_UP)
             case ActionKind.SILENCE | ActionKind.RESTORE | ActionKind.IMPAIR | ActionKind.REPAIR:

@@ -113,7 +113,7 @@ class Flows:
 
         A change in the forwarding of these groups also affects the datagrams inside the VXLANs.
         """
-        self._is_filtered = any(switch.filters for switch in plan.switches)
+        self._is_filtered = plan.has_filters
         self._streams = {stream.number: stream for stream in plan.streams}
         self._taps = {(name, stream.group.version) for stream in plan.streams for name in stream.watchers}
         self._arrivals: dict[tuple[int, str, int], _Arrival] = {}

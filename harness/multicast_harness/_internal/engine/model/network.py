@@ -28,7 +28,15 @@ from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness._internal.plan.topology.next_hops import NextHops, Routes
 from multicast_harness._internal.plan.types.devices import HostCommand
-from multicast_harness._internal.plan.types.model import End, Forgery, ImpairedEnd, Plan, PlanStream
+from multicast_harness._internal.plan.types.live_ports import LivePort
+from multicast_harness._internal.plan.types.model import (
+    End,
+    Forgery,
+    ImpairedEnd,
+    Plan,
+    PlanStream,
+    PlanSwitch,
+)
 from multicast_harness._internal.plan.types.partitions import Partition
 from multicast_harness._internal.plan.types.routing import Routing
 
@@ -51,6 +59,9 @@ class Network:
         self._emit = emit
         self._ends: dict[tuple[str, str], LinkEnd] = {}
         self._joined: set[tuple[str, int]] = set()
+        self._partitions: Sequence[Partition] = ()
+        self._configure_steps = 0
+        """The number of ``configure`` steps that have taken effect."""
         self.switches: dict[str, Switch] = {}
         self.hosts: dict[str, Host] = {}
         self.flows = Flows(plan, agenda, self.switches, self.hosts, emit)
@@ -86,12 +97,6 @@ class Network:
             )
         Switch.connect_vlans(self.switches.values())
         chance = Random(f"{plan.seed}")  # noqa: S311  reproducible report delays
-        routes = Routes(plan.hosts, plan.switches, plan.links)
-        if any(host.node or host.prefix_length for host in plan.hosts):
-            self.flows.paths.routes = routes
-        if any(host.forwards for host in plan.hosts):
-            self.flows.paths.routing = Routing(plan.routes)
-            self.flows.paths.next_hops = NextHops(plan.hosts, plan.links)
         arrived = self._arrived
         # Allocate the hosts of a switch next to each other in memory, because they receive queries together.
         hosts = {
@@ -107,9 +112,21 @@ class Network:
             for host in sorted(plan.hosts, key=lambda host: host.switch)
         }
         self.hosts.update((host.name, hosts[host.name]) for host in plan.hosts)
+        self._set_routes()
+
+    def _set_routes(self) -> None:
+        """Derive the routes of hosts and routers from the links of the current configuration."""
+        plan, paths = self._plan, self.flows.paths
+        links = plan.links_after(self._configure_steps)
+        routes = Routes(plan.hosts, plan.switches, links)
+        if any(host.node or host.prefix_length for host in plan.hosts):
+            paths.use_routes(routes)
+        if any(host.forwards for host in plan.hosts):
+            paths.routing = Routing(plan.routes)
+            paths.next_hops = NextHops(plan.hosts, links)
         for host in plan.hosts:
             if host.strict_reverse_path:
-                hosts[host.name].enable_rp_filter(partial(routes.answers, host))
+                self.hosts[host.name].enable_rp_filter(partial(routes.answers, host))
 
     def _arrived(self, host: Host, datagram: Datagram) -> None:
         """Handle an individually simulated datagram that arrives at a host.
@@ -175,6 +192,22 @@ class Network:
         if changed.controls_storms != before:
             self.flows.update_simulation_modes()
 
+    def reconfigure(self, switches: Sequence[PlanSwitch], live_ports: Sequence[LivePort]) -> None:
+        """Replace the MTUs and filters of all switches. ``refusals`` rejects a plan with live ports."""
+        del live_ports
+        self._plan = replace(self._plan, switches=tuple(switches))
+        self._configure_steps += 1
+        for switch in switches:
+            self.switches[switch.name].set_filters(switch)
+            for port in switch.ports:
+                end = self._ends[switch.name, port.name]
+                end.mtu = self._ends[end.far_device, end.far_port].far_mtu = port.mtu
+        for end in self._ends.values():
+            end.filter = None
+        self.partition(self._partitions)
+        self._set_routes()
+        self.flows.paths.clear()
+
     def set_querier(self, host: str, dialect: Dialect, *, on: bool) -> None:
         """Start or stop a host's querier."""
         found = self.hosts[host]
@@ -213,6 +246,7 @@ class Network:
         """Replace the active partitions, and install them together with the filters of the switch ports."""
         from multicast_harness._internal.engine.model.filters import install_link_filters  # noqa: PLC0415  rarely needed
 
+        self._partitions = partitions
         install_link_filters(self._plan, self._ends, partitions)
 
     def topology_changed(self, switch: str) -> None:
@@ -319,7 +353,11 @@ class BondLinks:
     def __init__(self, plan: Plan, ends: Ends) -> None:
         self._ends = ends
         self._cables = {link.a: link.b for link in plan.links if plan.switch(link.a[0]).is_bond}
-        self._standing_by = {link.a for link in plan.links if link.a in self._cables and not link.carries}
+        self._standing_by = {
+            link.a
+            for link in plan.links
+            if link.a in self._cables and not link.carries and not plan.switch(link.a[0]).is_pass_through
+        }
         self._up = {link.a: link.up for link in plan.links if link.a in self._cables}
 
     def is_up(self, end: tuple[str, str]) -> bool:

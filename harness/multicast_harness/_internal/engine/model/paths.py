@@ -47,7 +47,7 @@ class Paths:
         self._hosts = hosts
         self._found: dict[str, dict[str, LinkEnd]] = {}
         self._egress: dict[tuple[str, str, int], Host | None] = {}
-        """The cached results of ``leaves_by``. They never change, because routes are static."""
+        """The cached results of ``leaves_by``. They change only with the routes."""
         self.routes: Routes | None = None
         """The routes that select the egress interface of multihomed nodes, or None if no node is
         multihomed or has its own subnet.
@@ -55,6 +55,11 @@ class Paths:
         self.routing = Routing(())
         self.next_hops: NextHops | None = None
         """The next-hop lookup for unicast between networks, or None if no router connects the networks."""
+
+    def use_routes(self, routes: Routes) -> None:
+        """Replace the routes of the nodes."""
+        self.routes = routes
+        self._egress.clear()
 
     def clear(self) -> None:
         """Discard the cached paths after a link has changed."""

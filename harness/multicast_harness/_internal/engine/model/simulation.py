@@ -72,7 +72,7 @@ class Simulation:
         self._emit = emit
         self._agenda = EventQueue()
         self._doubts: dict[tuple[int, bool, ByProtocol[HostConfig], bool, str], bool] = {}
-        self._has_filters = any(switch.filters for switch in plan.switches)
+        self._has_filters = plan.has_filters
         with _gc_disabled():
             self.network = Network(plan, self._agenda, emit, hosts_speed)
         self._timeline = Timeline(plan, self.network, self.network, emit)

@@ -79,7 +79,7 @@ class Udp:
         self._notices = ChangeNotices(agenda, flows)
         flows.on_change = self._notices.announce
         self._open: dict[str, list[Sockets]] = {}
-        self._has_filters = any(switch.filters for switch in plan.switches)
+        self._has_filters = plan.has_filters
         self._ports = cycle(_EPHEMERAL_PORTS)
         numbers = [stream.number for stream in plan.streams]
         self._numbers = count(max(numbers, default=0) + 1)

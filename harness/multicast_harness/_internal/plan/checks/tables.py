@@ -24,7 +24,8 @@ class TableReader(Reader):
         if at_s is not None and not self.moments.check_within_duration(at_s, (*loc, "at"), self.duration_s):
             at_s = None
         name = one_domain(written.switch, self.names, (*loc, "switch"), self.mistakes)
-        switch = next((candidate for candidate in self.network.switches if candidate.name == name), None)
+        switches = self.network.at(at_s or 0.0).switches
+        switch = next((candidate for candidate in switches if candidate.name == name), None)
         if at_s is None or switch is None:
             return None
         groups = tuple(

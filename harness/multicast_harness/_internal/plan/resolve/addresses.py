@@ -48,6 +48,11 @@ def bond_mac(host: int, port: int) -> str:
     return _mac("02b0", f"{host:07d}{port % 10}")
 
 
+def pass_through_mac(host: int, port: int) -> str:
+    """Return the MAC address of a port of a host's pass-through device, e.g. 02:b1:00:00:12:02."""
+    return _mac("02b1", f"{host:06d}{port % 100:02d}")
+
+
 def mac_bytes(mac: str) -> bytes:
     """Convert a MAC address from text to six bytes."""
     return bytes.fromhex(mac.replace(":", ""))

@@ -106,6 +106,10 @@ class ErrorCollector:
         written = self._variant.scenario.duration is not None
         return doubts.about(str(loc[0]), (place.line, place.column), duration_written=written)
 
+    def scratch(self) -> ErrorCollector:
+        """Return a separate collector for the same variant, for work whose errors are not reported."""
+        return ErrorCollector(self._variant)
+
     def raise_all(self) -> None:
         """Raise ScenarioError if there were any errors."""
         if self._count:

@@ -9,15 +9,27 @@ clock.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
 from itertools import product
 
 from multicast_harness._internal.plan.resolve.device_names import chassis_of
 from multicast_harness._internal.plan.topology.bonds import PlannedBond
 from multicast_harness._internal.plan.types.model import Action, ActionKind, End, PlanHost
+from multicast_harness._internal.plan.types.network_states import ConfigureStep
 
 REPORTS_EVERY_S = 0.2
 
 _LINKS = {ActionKind.LINK_DOWN: False, ActionKind.LINK_UP: True}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CarrierChange:
+    """A member link of a bond that goes down or comes up. ``line`` is the line of the responsible step."""
+
+    at_s: float
+    interface: str
+    up: bool
+    line: int
 
 
 def bond_actions(
@@ -35,36 +47,62 @@ def bond_actions(
     if links:
         for bond in bonds:
             above = tuple(host.name for host in hosts if host.switch == bond.host)
-            yield from _actions_for(bond, (bond.host,) if bond.stem is None else above, links, labels or {})
+            nodes = (bond.host,) if bond.stem is None else above
+            yield from failover_actions(bond, nodes, tuple(_carrier_changes(bond, links)), labels or {})
 
 
-def _actions_for(
-    bond: PlannedBond, nodes: Sequence[str], actions: Iterable[Action], labels: Mapping[End, str]
+def _carrier_changes(bond: PlannedBond, actions: Iterable[Action]) -> Iterator[CarrierChange]:
+    for action in actions:
+        for end in action.ends:
+            if end.port in bond.written.interfaces and chassis_of(end.device) == bond.device.chassis:
+                up = _LINKS[action.kind]
+                yield CarrierChange(at_s=action.at_s, interface=end.port, up=up, line=action.line)
+
+
+def failover_actions(
+    bond: PlannedBond,
+    nodes: Sequence[str],
+    changes: Sequence[CarrierChange],
+    labels: Mapping[End, str],
+    later: Sequence[tuple[ConfigureStep, PlannedBond]] = (),
 ) -> Iterator[Action]:
     """Yield the failover actions of one bond, or of one VLAN of a bond. All VLANs use the same active link.
 
     The bond detects each link change after the ``miimon`` interval, by which time other links may have
-    changed too.
+    changed too. ``later`` holds the bond as it is after each ``configure`` step.
     """
     written = bond.written
-    changes = [
-        (action.at_s, _LINKS[action.kind], end.port, action.line)
-        for action in actions
-        for end in action.ends
-        if end.port in written.interfaces and chassis_of(end.device) == bond.device.chassis
-    ]
     plugged = {interface: interface not in bond.down for interface in written.interfaces}
     plugged |= {link.a[1]: link.up for link in bond.links}
     carries = _next_active_link(bond, plugged, None)
-    for at_s, _, _, line in changes if written.miimon else ():
-        looks_s = round(at_s + written.miimon, 9)
-        up = dict(plugged)
-        up.update({interface: is_up for moment_s, is_up, interface, _ in changes if moment_s <= looks_s})
+    events: list[tuple[float, int, PlannedBond | None]] = [(step.at_s, step.line, new) for step, new in later]
+    if written.miimon:
+        events += ((round(change.at_s + written.miimon, 9), change.line, None) for change in changes)
+    for at_s, line, reconfigured in sorted(events, key=lambda event: event[0]):
+        if reconfigured is not None:
+            old_link, bond = _switch_port(bond, carries), reconfigured
+            if _switch_port(bond, carries) != old_link:
+                yield _moved_link_action(bond, carries, at_s, line, labels)
+            continue
+        up = plugged | {change.interface: change.up for change in changes if change.at_s <= at_s}
         before, carries = carries, _next_active_link(bond, up, carries)
         if carries != before:
-            yield _failover_action(bond, before, carries, looks_s, line, labels)
+            yield _failover_action(bond, before, carries, at_s, line, labels)
             if carries is not None:
-                yield from _reports(bond, nodes, looks_s, line)
+                yield from _reports(bond, nodes, at_s, line)
+
+
+def _switch_port(bond: PlannedBond, interface: str | None) -> tuple[str, str] | None:
+    return next((link.b for link in bond.links if link.a[1] == interface), None)
+
+
+def _moved_link_action(
+    bond: PlannedBond, active: str | None, at_s: float, line: int, labels: Mapping[End, str]
+) -> Action:
+    """Return the action by which the active member of a bond follows a change of its switch port."""
+    action = _failover_action(bond, None, active, at_s, line, labels)
+    state = "no longer carries the VLAN" if action.stranded_on else "has changed"
+    return replace(action, text=f"{bond.device.name} keeps using {active}, whose switch port {state}")
 
 
 def _next_active_link(bond: PlannedBond, up: dict[str, bool], carries: str | None) -> str | None:
@@ -98,7 +136,9 @@ def _failover_action(
         text=text,
         line=line,
         target=name,
-        ends=() if link is None else (End(device=name, port=link.a[1]),),
+        ends=()
+        if link is None
+        else (End(device=name, port=dict(bond.planned_ports).get(link.a[1], link.a[1])),),
         stranded_on=carries if carries and link is None else "",
     )
 

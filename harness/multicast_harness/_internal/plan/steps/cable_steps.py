@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import permutations
 
@@ -44,21 +44,23 @@ class LinkSteps:
     def __init__(
         self, names: Names, network: PlannedNetwork, idle: NoOpDetector, mistakes: ErrorCollector
     ) -> None:
-        self._names = names
-        self._network = network
         self._idle = idle
         self._mistakes = mistakes
-        live_ports = network.wiring.live_ports
-        address_only = address_only_interfaces(live_ports)
-        wired = (host for host in network.hosts if host.name not in address_only)
-        self._cables = (*host_cables(wired, network.bonds), *map(link_cable, network.links))
+        self._use_network(names, network)
         self._aggregates = Aggregates(network.aggregates)
         self._impairments = Impairments(network.impaired, self._aggregates)
-        self._labels = network.labels()
         self._now_s = 0.0
         self._peer_links = PeerLinkFaults(network, mistakes)
         self.loops = LoopSteps(network, self._impairments, mistakes)
-        self._power = LinkPower(self._cables, network.aggregates, names.switches, live_ports)
+        self._power = LinkPower(self._cables, network.aggregates, names.switches, network.wiring.live_ports)
+
+    def _use_network(self, names: Names, network: PlannedNetwork) -> None:
+        self._names = names
+        self._network = network
+        address_only = address_only_interfaces(network.wiring.live_ports)
+        wired = (host for host in network.hosts if host.name not in address_only)
+        self._cables = (*host_cables(wired, network.bonds), *map(link_cable, network.links))
+        self._labels = network.labels()
 
     def until(self, at_s: float) -> Iterator[tuple[float, Loc, Change]]:
         """Yield the changes in bonds' active member links that are due by ``at_s``.
@@ -276,7 +278,7 @@ class LinkSteps:
                 f"({names[0]}:p1) or both ends of the link",
             )
             return ()
-        found = [lane for lane in self._oriented() if all(map(_is_end, names, lane))]
+        found = [lane for lane in self._oriented() if all(map(_is_end, names, self._own_ports(lane)))]
         if not found and self._network.complete:
             problem = "are not connected to each other" if len(names) == 2 else "is not a connected port"
             if others := self._other_interfaces(names):
@@ -286,7 +288,9 @@ class LinkSteps:
             elif len(names) == 2 and all(name in self._names.hosts for name in names):
                 problem += f"; {PARTITION}"
             self._mistakes.add(loc, f"{' and '.join(written)} {problem}")
-        cables = {physical(lane)[0]: self._labels.get(lane[0], lane[0].port) for lane in found}
+        cables = {
+            physical(self._own_ports(lane))[0]: self._labels.get(lane[0], lane[0].port) for lane in found
+        }
         if len(cables) > 1:
             ports = ", ".join(f"{here.device}:{port}" for here, port in cables.items())
             are = "is" if len(names) == 1 else "are"
@@ -294,6 +298,11 @@ class LinkSteps:
                 loc, f"{' and '.join(names)} {are} connected by several links; specify a port ({ports})"
             )
         return tuple(found) if len(cables) == 1 else ()
+
+    def _own_ports(self, lane: Cable) -> Cable:
+        """Return a link with the own names of its ports in place of their additional names."""
+        own = self._network.wiring.physical_ports
+        return (own.get(lane[0], lane[0]), own.get(lane[1], lane[1])) if own else lane
 
     def _members_meant(self, names: tuple[str, ...]) -> list[str]:
         """Return the members of a live port if a name refers to its port-channel or only to an address."""
@@ -327,7 +336,7 @@ class LinkSteps:
         if port in self._names.ports.get(chassis, ()):
             return f"{device}:"  # a port without a link, whose name may look like a planned name
         member = self._aggregates.member(name)
-        return name if member is None else _end_of(member)
+        return name if member is None else _end_of(member, self._network.wiring.physical_ports)
 
     def _oriented(self) -> tuple[Cable, ...]:
         return (*self._cables, *((b, a) for a, b in self._cables))
@@ -352,10 +361,10 @@ class LinkSteps:
                 yield loc, change
 
 
-def _end_of(member: Member) -> str:
+def _end_of(member: Member, own_ports: Mapping[End, End]) -> str:
     """Return the name of the logical port that represents the link aggregate of a member link."""
     end = member.aggregate.ends[0]
-    return f"{end.device}:{end.port}"
+    return f"{end.device}:{own_ports.get(end, end).port}"
 
 
 def _ends(lanes: Sequence[Cable]) -> tuple[End, ...]:

@@ -9,7 +9,8 @@ from multicast_harness._internal.plan.settings.behaviour import SwitchConfigurat
 from multicast_harness._internal.plan.types.actions import Storm
 from multicast_harness._internal.plan.types.by_protocol import NEITHER, ByProtocol
 from multicast_harness._internal.plan.types.devices import HostCommand, HostFiles
-from multicast_harness._internal.plan.types.model import ActionKind, End, Forgery, ImpairedEnd
+from multicast_harness._internal.plan.types.live_ports import LivePort
+from multicast_harness._internal.plan.types.model import ActionKind, End, Forgery, ImpairedEnd, PlanSwitch
 from multicast_harness._internal.plan.types.partitions import Partition
 from multicast_harness._internal.plan.types.programs import ProgramControl
 
@@ -34,6 +35,8 @@ class Change:
     program: ProgramControl | None = None
     commands: tuple[HostCommand, ...] = ()
     files: HostFiles = ()
+    switches: tuple[PlanSwitch, ...] = ()
+    live_ports: tuple[LivePort, ...] = ()
     storm: Storm | None = None
     after_s: tuple[float, ...] = (0.0,)
     """The times at which a timeline step's change to the network is applied, as offsets in seconds from the

@@ -35,6 +35,18 @@ class LinkPower:
         self._unplugged: set[tuple[str, str]] = set()
         """The member links that a timeline step has taken down, as pairs of bond and interface."""
 
+    def for_links(
+        self, lanes: Sequence[Cable], aggregates: Sequence[Aggregate], live_ports: Sequence[LivePort]
+    ) -> LinkPower:
+        """Return a tracker for other links between the same devices. The devices that are off stay off."""
+        other = LinkPower(lanes, aggregates, self._switches, live_ports)
+        other.switch(self._off, on=False)
+        return other
+
+    def are_on(self, devices: Iterable[str]) -> bool:
+        """Return whether all the given hosts and switches have power."""
+        return self._off.isdisjoint(devices)
+
     def switch(self, devices: Iterable[str], *, on: bool) -> None:
         """Record that devices have gained or lost power."""
         (self._off.difference_update if on else self._off.update)(devices)

@@ -55,6 +55,11 @@ class LoopSteps:
         self._reported: set[tuple[Loc, tuple[str, ...]]] = set()
         self.warnings: list[PlanWarning] = []
 
+    def use_network(self, network: PlannedNetwork, impairments: Impairments) -> None:
+        """Continue in another state of the network. The links of all states must be known from the start."""
+        self._network = network
+        self._impairments = impairments
+
     def start(self, speed: float) -> None:
         """Choose the rate limit for a scenario's speed."""
         self._limit = Impairment(rate_bit_s=_RATE_BIT_S / max(1.0, speed), queue_bytes=_QUEUE_BYTES)

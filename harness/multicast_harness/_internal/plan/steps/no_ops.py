@@ -50,6 +50,10 @@ class NoOpDetector:
         """Return whether a link is enabled, regardless of whether its ends have power."""
         return self._plugged.get(frozenset(lane), True)
 
+    def set_plugged(self, ends: frozenset[End], *, up: bool) -> None:
+        """Record the state that a link has after a ``configure`` step."""
+        self._plugged[ends] = up
+
     def runs_querier(self, host: str, dialect: Dialect) -> bool | None:
         """Return whether a host's querier is running, or None if the host has no querier."""
         return self._runs.get((host, dialect)) if host in self._querying_hosts else None

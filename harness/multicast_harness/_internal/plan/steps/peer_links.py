@@ -23,14 +23,19 @@ class PeerLinkFaults:
         self._errors = errors
         self._live: dict[str, _Pair] = {}
         """The pair of switches of each adapter on a live MLAG port."""
-        for port in network.wiring.live_ports:
-            if len(pair := frozenset(member.switch for member in port.members)) > 1:
-                self._live |= dict.fromkeys((member.host for member in port.members), pair)
+        self.use_network(network)
         down = (host.name for host in network.hosts if not host.up) if self._live else ()
         self._member_faults = {self._live[name]: True for name in down if name in self._live}
         """Maps each pair that has a faulty member to whether such a member belongs to a live port."""
         self._link_faults: dict[_Pair, Loc] = {}
         self._reported: set[_Pair] = set()
+
+    def use_network(self, network: PlannedNetwork) -> None:
+        """Read the live MLAG ports of the network that is in force from now on."""
+        self._live.clear()
+        for port in network.wiring.live_ports:
+            if len(pair := frozenset(member.switch for member in port.members)) > 1:
+                self._live |= dict.fromkeys((member.host for member in port.members), pair)
 
     def add(self, link: Cable, member: Member | None, loc: Loc) -> None:
         """Record a step that takes down or impairs a link, or the ``member`` of a bond."""

@@ -6,6 +6,7 @@ import heapq
 import math
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
+from itertools import chain
 
 from multicast_harness._internal.plan.steps.late_start import LINK_FIRST_S
 from multicast_harness._internal.plan.topology.network import PlannedNetwork
@@ -15,7 +16,8 @@ from multicast_harness._internal.plan.types.port_blocking import PortBlocker, ha
 
 def with_port_delays(actions: Sequence[Action], network: PlannedNetwork) -> Sequence[Action]:
     """Return the actions, which must be sorted by time, together with those of the blocking ports."""
-    if not has_port_delays(network.switches):
+    later = (switch for action in actions for switch in action.switches)
+    if not has_port_delays(chain(network.switches, later)):
         return actions
     return tuple(_PortActions(network).merge(actions))
 

@@ -162,16 +162,21 @@ class PowerSteps:
 
     def _power_off(self, name: str, loc: Loc) -> tuple[Change, ...]:
         links = self._links.power((name,), loc, on=False)
-        queriers: tuple[Change, ...] = ()
-        if peers := self._links.stands_in_for(name):
-            queriers = self._stop_queriers(name, self._names.domains_of(name), loc)
-            self._mistakes.assume(
-                loc,
-                AssumptionCode.MLAG_SIMPLIFIED,
-                f"bonds that span {name} and {', '.join(peers)} are simulated as ports of {name}, so {name} "
-                "still forwards their traffic over the peer link while it is off",
-            )
+        queriers = self._stand_in(name, loc)
         return (Change(kind=ActionKind.POWER_OFF, text=f"{name} loses power", target=name), *queriers, *links)
+
+    def _stand_in(self, name: str, loc: Loc) -> tuple[Change, ...]:
+        """Stop the queriers of a switch that is off, if it still forwards for an MLAG peer."""
+        peers = self._links.stands_in_for(name)
+        if not peers:
+            return ()
+        self._mistakes.assume(
+            loc,
+            AssumptionCode.MLAG_SIMPLIFIED,
+            f"bonds that span {name} and {', '.join(peers)} are simulated as ports of {name}, so {name} "
+            "still forwards their traffic over the peer link while it is off",
+        )
+        return self._stop_queriers(name, self._names.domains_of(name), loc)
 
     def _power_on(self, name: str, loc: Loc) -> tuple[Change, ...]:
         return (
@@ -183,6 +188,16 @@ class PowerSteps:
             ),
             *self._start_queriers(name, loc),
         )
+
+    def release_queriers(self, loc: Loc) -> None:
+        """Undo the stop of the queriers of the switches that are off, so that they can be reconfigured."""
+        for name in self._off.intersection(self._names.switches):
+            self._start_queriers(name, loc)
+
+    def hold_queriers(self, loc: Loc) -> None:
+        """Stop the queriers of the switches that are off but still forward for an MLAG peer."""
+        for name in sorted(self._off.intersection(self._names.switches)):
+            self._stand_in(name, loc)
 
     def _stop_queriers(self, name: str, parts: tuple[str, ...], loc: Loc) -> tuple[Change, ...]:
         running = [(part, dialect) for part in parts for dialect in Dialect]

@@ -20,14 +20,16 @@ from multicast_harness._internal.plan.settings.open_vswitch import NO_QUERIER, f
 from multicast_harness._internal.plan.settings.shared_querier import reject_per_vlan_settings
 from multicast_harness._internal.plan.steps.changes import Change
 from multicast_harness._internal.plan.steps.no_ops import NoOpDetector
+from multicast_harness._internal.plan.steps.setting_history import SettingHistory
 from multicast_harness._internal.plan.steps.vlan_snooping import VlanSnoopingSteps
 from multicast_harness._internal.plan.topology.ipv6 import resolve_mld_settings
 from multicast_harness._internal.plan.topology.network import PlannedNetwork
 from multicast_harness._internal.plan.topology.port_names import ports_named_in, with_labels
 from multicast_harness._internal.plan.topology.vlans import domains
-from multicast_harness._internal.plan.types.by_protocol import NEITHER
+from multicast_harness._internal.plan.types.by_protocol import NEITHER, ByProtocol
 from multicast_harness._internal.plan.types.model import ActionKind, PlanSwitch
 from multicast_harness._internal.scenario.profiles import DataPlane
+from multicast_harness._internal.scenario.sections.configure import Configure
 from multicast_harness._internal.scenario.sections.switches import MldSettings
 from multicast_harness._internal.scenario.sections.timeline import SetSwitch
 
@@ -47,6 +49,26 @@ class SwitchSteps:
         self._mistakes = mistakes
         self._configured = dict(network.configured)
         self.vlan_snooping = VlanSnoopingSteps(network.switches, self._configured, mistakes)
+        self._history = SettingHistory()
+
+    def configurations(self) -> dict[str, ByProtocol[SwitchConfiguration]]:
+        """Return the current configuration of each broadcast domain."""
+        return dict(self._configured)
+
+    def reconfigure(self, names: Names, network: PlannedNetwork, step: Configure) -> None:
+        """Continue with the network after a ``configure`` step.
+
+        The settings of earlier ``set`` and querier steps still apply, unless the step specifies them.
+        """
+        self._names, self._network = names, network
+        self._history.forget_overridden(step, names)
+        # A port that an earlier step has named may no longer exist, which is not an error.
+        replay = SwitchSteps(names, network, NoOpDetector(network), self._mistakes.scratch())
+        for settings in self._history:
+            replay.set(settings, ())
+        for switch in network.switches:
+            if not switch.querier_group:  # a configure step cannot change such a bridge
+                self._configured[switch.name] = replay._configured[switch.name]
 
     def queriers(self, name: str, dialect: Dialect, loc: Loc, *, on: bool) -> tuple[Change, ...]:
         """Start or stop the querier of a host or switch.
@@ -63,6 +85,9 @@ class SwitchSteps:
             among = names.expanded(name, names.routers) or domains(
                 name, names, loc, self._mistakes, kind=kind, others=names.hosts
             )
+        for target in among:
+            if target in self._configured:
+                self._history.add_querier(target, dialect, on=on)
         changes = (self._querier(target, dialect, loc, on=on) for target in among)
         return tuple(change for change in changes if change is not None)
 
@@ -145,6 +170,8 @@ class SwitchSteps:
             complete=self._network.complete,
             declared=self._names.ports.get(chassis_of(name), ()),
         )
+        for switch in switches:
+            self._history.add(switch.name, settings)
         changes = (self._set_one(switch, switches, settings, named, loc) for switch in switches)
         return tuple(change for change in changes if change is not None)
 

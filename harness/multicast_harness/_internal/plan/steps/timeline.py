@@ -43,6 +43,8 @@ from multicast_harness._internal.scenario.sections.timeline import Membership, S
 from multicast_harness._internal.scenario.source.duration import text as seconds
 
 if TYPE_CHECKING:
+    from multicast_harness._internal.plan.reconfiguration.steps import ConfigureSteps
+    from multicast_harness._internal.plan.reconfiguration.union import NetworkUnion
     from multicast_harness._internal.plan.steps.cluster_steps import ClusterSteps
 
 _RAPID_CONVERGENCE = "RSTP is assumed to converge immediately, but real switches can need several seconds"
@@ -60,39 +62,59 @@ class Timeline:
         mistakes: ErrorCollector,
         starting: tuple[StartupStep, ...] = (),
         programs: tuple[PlanProgram, ...] = (),
+        union: NetworkUnion | None = None,
     ) -> None:
         """Initialise the timeline.
 
         ``starting`` holds the generated steps that bring up nodes that start after the beginning of the
-        scenario.
+        scenario. If the timeline has ``configure`` steps, ``network`` is the initial state of ``union``.
         """
         self._starting = starting
         self._programs = programs
         self._names = names
-        self._network = network
+        self._network = network if union is None else union.network
         self._streams = streams
         self._moments = moments
         self._mistakes = mistakes
         self._members = {(name, stream.number) for stream in streams.multicast for name in stream.receivers}
-        self._tree = (
-            None
-            if network.tree is None or network.tree.is_native
-            else TreeActions(names.domains, network.links, network.tree, network.labels())
-        )
+        self._tree: TreeActions | None = None
+        if (settings := self._network.tree) is not None and not settings.is_native:
+            links, labels = (
+                (network.links, network.labels()) if union is None else (union.trunks, union.labels)
+            )
+            self._tree = TreeActions(names.domains, links, settings, labels)
         self._idle = NoOpDetector(network)
         self._switches = SwitchSteps(names, network, self._idle, mistakes)
-        self._cables = LinkSteps(names, network, self._idle, mistakes)
-        self._power = PowerSteps(names, self._cables, self._switches, mistakes)
+        self._configure: ConfigureSteps | None = None
+        if union is None:
+            self._cables = LinkSteps(names, network, self._idle, mistakes)
+            self._power = PowerSteps(names, self._cables, self._switches, mistakes)
+        else:
+            self._follow_states(union)
         self._partitions = PartitionSteps(names, streams.tools, mistakes)
         self.leavers: set[tuple[str, int]] = set()
         """A (node, stream number) pair for every step in the timeline that leaves a group."""
         self.joiners: set[tuple[str, int]] = set()
         """A (node, stream number) pair for every step in the timeline that joins a group."""
 
+    def _follow_states(self, union: NetworkUnion) -> None:
+        """Create the step resolvers of a network that ``configure`` steps change."""
+        from multicast_harness._internal.plan.reconfiguration.link_steps import ChangingLinkSteps  # noqa: PLC0415  most scenarios have no such steps
+        from multicast_harness._internal.plan.reconfiguration.steps import ConfigureSteps  # noqa: PLC0415
+
+        self._cables = links = ChangingLinkSteps(union, self._idle, self._mistakes)
+        self._power = PowerSteps(self._names, links, self._switches, self._mistakes)
+        self._configure = ConfigureSteps(
+            union, links, self._switches, self._power, self._tree, self._mistakes
+        )
+
+    def _in_union(self, change: Change) -> Change:
+        return change if self._configure is None else self._configure.in_union(change)
+
     def read(self, variant: LoadedVariant) -> tuple[Action, ...]:
         """Return all actions sorted by time. Simultaneous steps stay in file order."""
         actions = [
-            _link_action(change, 0.0, variant.where(loc).line)
+            _link_action(self._in_union(change), 0.0, variant.where(loc).line)
             for loc, change in self._cables.start(variant.scenario.speed)
         ]
         timed: list[StartupStep] = list(self._starting)
@@ -132,17 +154,24 @@ class Timeline:
                     program=done.program,
                     commands=done.commands,
                     files=done.files,
+                    switches=done.switches,
+                    live_ports=done.live_ports,
                     storm=done.storm,
                 )
                 actions.extend(self._with_tree(action, loc))
+            if self._configure is not None:
+                self._configure.follow_carriers(at_s, variant.where(loc).line)
         if self._tree is not None:
             actions.extend(self._tree.until())
         actions.extend(self._aggregate_actions(math.inf, variant))
-        actions.extend(
-            bond_actions(self._network.bonds, self._network.hosts, tuple(actions), self._network.labels())
-        )
+        actions.extend(self._bond_actions(tuple(actions)))
         merged = with_port_delays(sorted(actions, key=lambda action: action.at_s), self._network)
         return tuple(action for action in merged if end_s is None or action.at_s <= end_s)
+
+    def _bond_actions(self, actions: tuple[Action, ...]) -> Iterator[Action]:
+        if self._configure is not None:
+            return self._configure.bond_actions(actions)
+        return bond_actions(self._network.bonds, self._network.hosts, actions, self._network.labels())
 
     @cached_property
     def _clusters(self) -> ClusterSteps:
@@ -157,7 +186,7 @@ class Timeline:
         or recover.
         """
         for moment_s, loc, done in self._cables.until(at_s):
-            yield _link_action(done, moment_s, variant.where(loc).line)
+            yield _link_action(self._in_union(done), moment_s, variant.where(loc).line)
 
     def _timed(
         self, step: Step, at_s: float, end_s: float | None, loc: Loc
@@ -165,7 +194,13 @@ class Timeline:
         """Yield the changes that a timeline step makes, each with its delay in seconds after the time of the
         step.
         """
-        for done in self._changes(step, at_s, loc):
+        if step.configure is None:
+            changes = tuple(map(self._in_union, self._changes(step, at_s, loc)))
+        elif self._configure is not None:
+            changes = self._configure.changes(step.configure, (*loc, step.action))
+        else:  # the initial network is invalid, so no further state was planned
+            changes = ()
+        for done in changes:
             for after_s in self._checked_offsets(done, at_s, end_s, (*loc, step.action)):
                 yield done, after_s
 

@@ -46,6 +46,11 @@ class TreeActions:
         self._cables = tuple(link_cable(link) for link in links)
         self._convergence_time = seconds(settings.change_over_s)
 
+    def reconfigure(self, settings: TreeSettings) -> None:
+        """Replace the timers and the edge ports. They apply from the next change of a link."""
+        self._settings = settings
+        self._tree.reconfigure(settings)
+
     def switch(self, ends: tuple[End, ...], *, up: bool, at_s: float, line: int) -> LinkChangeResult:
         """Bring the links with the given ends up or down, and update the spanning tree.
 

@@ -115,6 +115,13 @@ class Aggregates:
         """
         return next(iter(self._members.get(name, ())), None)
 
+    def member_at(self, end: End, position: int) -> Member | None:
+        """Return a member link of the aggregate that has a link end, or None if no aggregate has it."""
+        aggregate = self._by_end.get(end)
+        if aggregate is None:
+            return None
+        return Member(aggregate=aggregate, cable=aggregate.written.interfaces[position])
+
     def is_down(self, member: Member) -> bool:
         """Return whether a member link is down."""
         return member.cable in self._states[member.aggregate.host].down
@@ -185,6 +192,19 @@ class Aggregates:
         """Record that a member link has gone down or come up."""
         down = self._states[member.aggregate.host].down
         (down.discard if up else down.add)(member.cable)
+
+    def take_over(self, member: Member, earlier: Aggregates, same: Member) -> None:
+        """Give a member link the state and the timer that it had as ``same`` before a ``configure`` step."""
+        if same.cable not in earlier._states[same.aggregate.host].carrying:
+            self.keep_out(member)
+        if (pending := earlier._due.get((same.aggregate.host, same.cable))) is not None:
+            self._due[member.aggregate.host, member.cable] = pending
+
+    def keep_out(self, member: Member) -> None:
+        """Make a member link inactive at once, unless it is the last active member."""
+        state = self._states[member.aggregate.host]
+        if state.carrying != [member.cable]:
+            state.carrying.remove(member.cable)
 
     def _schedule(self, member: Member, due_s: float, why: str, loc: Loc, *, carries: bool) -> None:
         """Schedule a member link to become active or inactive, replacing any pending transition."""

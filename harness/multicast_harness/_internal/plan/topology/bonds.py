@@ -48,6 +48,8 @@ class PlannedBond:
     links: tuple[PlanLink, ...]
     stem: PlanLink | None = None
     down: frozenset[str] = frozenset()
+    planned_ports: tuple[tuple[str, str], ...] = ()
+    """The members that use another port of the plan's device, because a ``configure`` step has moved them."""
 
     @property
     def all_links(self) -> tuple[PlanLink, ...]:

@@ -176,7 +176,7 @@ class _ImpairmentCollector:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _ActiveImpairment:
+class ActiveImpairment:
     """An impairment that currently applies to a link end.
 
     ``silence`` is true if a "silence" step added the impairment, in which case a "restore" step removes it.
@@ -225,15 +225,25 @@ class Impairments:
 
     def __init__(self, start: Iterable[ImpairedEnd], aggregates: Aggregates) -> None:
         self._aggregates = aggregates
-        self._held: dict[End, tuple[_ActiveImpairment, ...]] = {
-            initial.end: tuple(_ActiveImpairment(impairment=i, silence=False) for i in initial.impairments)
+        self._held: dict[End, tuple[ActiveImpairment, ...]] = {
+            initial.end: tuple(ActiveImpairment(impairment=i, silence=False) for i in initial.impairments)
             for initial in start
         }
-        self._holding = {initial.end for initial in start if any(i.holds_frames for i in initial.impairments)}
+        self.holding = {initial.end for initial in start if any(i.holds_frames for i in initial.impairments)}
+        """The link ends that have needed a frame relay at any time."""
+
+    def held(self, end: End) -> tuple[ActiveImpairment, ...]:
+        """Return the impairments of a link end."""
+        return self._held.get(end, ())
+
+    def hold(self, end: End, held: Iterable[ActiveImpairment]) -> None:
+        """Add the impairments that a link end takes over from an earlier state of the network."""
+        for active in held:
+            self._added((end,), active)
 
     def impair(self, ends: Iterable[End], impairment: Impairment, cable: str = "") -> tuple[ImpairedEnd, ...]:
         """Add an impairment to the given link ends."""
-        return self._added(tuple(ends), _ActiveImpairment(impairment=impairment, silence=False, cable=cable))
+        return self._added(tuple(ends), ActiveImpairment(impairment=impairment, silence=False, cable=cable))
 
     def silence(self, ends: Iterable[End], silence: Impairment, cable: str = "") -> tuple[ImpairedEnd, ...]:
         """Drop the selected frames at the given link ends until ``restore`` is called.
@@ -242,7 +252,7 @@ class Impairments:
         """
         ends = tuple(ends)
         self.restore(ends, silence, cable)
-        return self._added(ends, _ActiveImpairment(impairment=silence, silence=True, cable=cable))
+        return self._added(ends, ActiveImpairment(impairment=silence, silence=True, cable=cable))
 
     def restore(self, ends: Iterable[End], silence: Impairment, cable: str = "") -> tuple[ImpairedEnd, ...]:
         """Stop dropping the selected frames at the given link ends, undoing a "silence" step.
@@ -270,7 +280,7 @@ class Impairments:
     def set_link(self, ends: Iterable[End], cable: str, *, up: bool) -> tuple[ImpairedEnd, ...]:
         """Bring a member link up or down. A link that is down drops all frames."""
         ends = tuple(ends)
-        gone = _ActiveImpairment(impairment=Impairment(loss=1.0), silence=False, cable=cable, unplugged=True)
+        gone = ActiveImpairment(impairment=Impairment(loss=1.0), silence=False, cable=cable, unplugged=True)
         for end in ends:
             self._held[end] = tuple(active for active in self._held.get(end, ()) if active != gone)
         return self.again(ends) if up else self._added(ends, gone)
@@ -281,7 +291,7 @@ class Impairments:
             self._held[end] = tuple(active for active in self._held.get(end, ()) if not active.is_storm)
         if effect is None:
             return self.again(ends)
-        return self._added(ends, _ActiveImpairment(impairment=effect, silence=False, is_storm=True))
+        return self._added(ends, ActiveImpairment(impairment=effect, silence=False, is_storm=True))
 
     def impaired(self, ends: Iterable[End], cable: str = "") -> bool:
         """Return whether any of the given link ends has an impairment."""
@@ -313,18 +323,18 @@ class Impairments:
 
         Links that only ever drop frames are not included.
         """
-        return tuple(cable for cable in cables if self._holding.intersection(cable))
+        return tuple(cable for cable in cables if self.holding.intersection(cable))
 
-    def _added(self, ends: tuple[End, ...], new: _ActiveImpairment) -> tuple[ImpairedEnd, ...]:
+    def _added(self, ends: tuple[End, ...], new: ActiveImpairment) -> tuple[ImpairedEnd, ...]:
         if new.cable or new.impairment.holds_frames:
-            self._holding.update(ends)
+            self.holding.update(ends)
         return tuple(self._set_state(end, (*self._held.get(end, ()), new)) for end in ends)
 
-    def _set_state(self, end: End, held: tuple[_ActiveImpairment, ...]) -> ImpairedEnd:
+    def _set_state(self, end: End, held: tuple[ActiveImpairment, ...]) -> ImpairedEnd:
         self._held[end] = held
         return ImpairedEnd(end=end, impairments=tuple(self._effective(end, held)))
 
-    def _effective(self, end: End, held: Iterable[_ActiveImpairment]) -> Iterator[Impairment]:
+    def _effective(self, end: End, held: Iterable[ActiveImpairment]) -> Iterator[Impairment]:
         """Yield the impairments that currently take effect at a link end.
 
         An impairment of a bond's member link applies only to the frames that the bond currently sends over

@@ -98,6 +98,12 @@ class PlannedNetwork:
     """The indexes of the links that close a loop at the start. They come up at time 0."""
     storm_free: frozenset[str] = frozenset()
     """The switches on which a loop is an error unless the network has a spanning tree."""
+    states: tuple[tuple[float, PlannedNetwork], ...] = ()
+    """For the union of several states, each state with the time from which it is in force."""
+
+    def at(self, at_s: float) -> PlannedNetwork:
+        """Return the state that is in force at a time."""
+        return next((state for since_s, state in reversed(self.states) if since_s <= at_s), self)
 
     def labels(self) -> dict[End, str]:
         """Return the configured name of each named port."""
@@ -118,7 +124,7 @@ def plan_network(
     ``model`` is required if :func:`uses_port_model` is true, and ``names`` must then be its names.
     """
     used = None if model is None else {domain_name(chassis.name, vlan) for chassis, vlan in model.used}
-    devices = number_devices(network, names, mistakes, used)
+    devices = number_devices(network, names, mistakes, used, None if model is None else model.shared)
     wiring = _wire(network, names, devices, mistakes, model)
     bonds = tuple(wiring.bonds)
     firewalls, warnings = _firewalls(network, mistakes)

@@ -14,6 +14,7 @@ from multicast_harness._internal.plan.resolve.names import ErrorCollector, Names
 from multicast_harness._internal.plan.topology.interfaces import list_node_interfaces
 from multicast_harness._internal.plan.topology.numbered_device import Device
 from multicast_harness._internal.plan.topology.routers import list_router_interfaces
+from multicast_harness._internal.plan.topology.shared_numbers import SharedNumbers
 from multicast_harness._internal.plan.topology.subnets import find_subnets, longest_match, with_prefix_length
 from multicast_harness._internal.plan.topology.vlans import written_address
 from multicast_harness._internal.scenario.sections.network import Network, Nodes, Router
@@ -37,12 +38,17 @@ class NumberedDevices:
 
 
 def number_devices(
-    network: Network, names: Names, mistakes: ErrorCollector, used: Collection[str] | None = None
+    network: Network,
+    names: Names,
+    mistakes: ErrorCollector,
+    used: Collection[str] | None = None,
+    shared: SharedNumbers | None = None,
 ) -> NumberedDevices:
     """Number the devices in scenario file order and validate their addresses.
 
     ``used`` names the broadcast domains that hosts reach, if the domains were derived from port settings. The
     user does not control the number of derived domains, so these domains are assigned any free addresses.
+    With ``shared``, those addresses are the same in all states of the network.
     """
     room = AddressPlan(
         subnet=network.subnet,
@@ -61,7 +67,7 @@ def number_devices(
     )
     if room.fits:
         if used is not None:
-            found = _with_free_addresses(found, room, used)
+            found = _with_free_addresses(found, room, used, shared)
         devices = [device for device, _ in found.nodes]
         devices += [device for device, _ in found.routers]
         devices += [device for device, _ in found.switches]
@@ -100,7 +106,9 @@ def _with_subnets(found: NumberedDevices, mistakes: ErrorCollector) -> NumberedD
     )
 
 
-def _with_free_addresses(found: NumberedDevices, room: AddressPlan, used: Collection[str]) -> NumberedDevices:
+def _with_free_addresses(
+    found: NumberedDevices, room: AddressPlan, used: Collection[str], shared: SharedNumbers | None
+) -> NumberedDevices:
     """Assign a free IP address to each switch that has no address in the scenario file.
 
     If the subnet is full, the address is taken from outside the subnet.
@@ -112,6 +120,10 @@ def _with_free_addresses(found: NumberedDevices, room: AddressPlan, used: Collec
         for each, _ in (*found.nodes, *found.routers, *found.switches)
         if each.name not in movable
     }
+    if shared is not None:  # a switch that has an address in this state may have none in another state
+        automatic = [each.name for each, _ in found.switches]
+        taken |= shared.written_addresses
+        used = shared.used_domains
     inside = takewhile(
         lambda address: address in room.subnet, map(room.switch, range(1, room.subnet.num_addresses))
     )
@@ -121,12 +133,20 @@ def _with_free_addresses(found: NumberedDevices, room: AddressPlan, used: Collec
     spare = (
         address for address in _SPARE_ADDRESSES.hosts() if address not in room.subnet and address not in taken
     )
-    chosen = dict(zip(automatic, chain(free, spare), strict=False))
+    offered = zip(automatic, chain(free, spare), strict=False)
+    chosen = {name: address for name, address in offered if name in movable}
     switches = (
         (replace(each, address=chosen.get(each.name, each.address)), switch)
         for each, switch in found.switches
     )
     return replace(found, switches=tuple(switches))
+
+
+def written_switch_addresses(network: Network, names: Names) -> set[IPv4Address]:
+    """Return the addresses that the scenario file gives to the broadcast domains in ``names``."""
+    room = AddressPlan(subnet=network.subnet, nodes=0, routers=0, switches=0)
+    switches = _switches(network, names, room)
+    return {device.address for device, switch in switches if _has_address(switch, device.vlan)}
 
 
 def _has_address(switch: Switch, vlan: int | None) -> bool:

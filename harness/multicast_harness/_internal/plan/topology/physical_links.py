@@ -56,12 +56,20 @@ class _Place:
 class LinkReader:
     """Resolves all links of a scenario's network to physical links, and collects validation errors.
 
-    ``names`` must contain the VLANs that the scenario file lists for each switch.
+    ``names`` must contain the VLANs that the scenario file lists for each switch. If ``is_changing`` is true,
+    the network is one state of a rollout, in which only one switch of an MLAG pair may be configured yet.
     """
 
     def __init__(
-        self, network: Network, names: Names, switches: Mapping[str, Chassis], errors: ErrorCollector
+        self,
+        network: Network,
+        names: Names,
+        switches: Mapping[str, Chassis],
+        errors: ErrorCollector,
+        *,
+        is_changing: bool = False,
     ) -> None:
+        self._is_changing = is_changing
         self._network = network
         self._names = names
         self._switches = switches
@@ -326,7 +334,10 @@ class LinkReader:
             if name is None or not self._names.known("switch", name, self._names.switches, loc, self._errors):
                 continue
             peer = self._switches[name]
-            if peer is chassis or peer.written.mlag_peer != chassis.name:
+            if self._is_changing and peer.written.mlag_peer is None:
+                reason = f"{name} has no MLAG peer, so the port-channels of {chassis.name} work on their own"
+                self._errors.assume(loc, AssumptionCode.LAG_FAULT, reason)
+            elif peer is chassis or peer.written.mlag_peer != chassis.name:
                 message = (
                     f'an MLAG pair is two switches that name each other; set "mlag_peer: {chassis.name}"'
                 )

@@ -39,6 +39,8 @@ class LogicalLink:
     up: bool
     shutdown: Fault | None = None
     fault: Fault | None = None
+    all_members: tuple[tuple[AnyEnd, SwitchEnd], ...] = ()
+    """The member links including those that are not in use, if the link was bundled."""
 
     @property
     def a(self) -> AnyEnd:
@@ -181,7 +183,13 @@ def _merge(
         errors.assume(group[0].loc, AssumptionCode.LINK_PORTS, reason)
     live = [pair for pair, fault, up in zip(pairs, faults, plugged, strict=True) if up and fault is None]
     shutdown = None if live else next(filter(None, faults), None)
-    return LogicalLink(link=group[0], members=tuple(live or pairs), up=bool(live), shutdown=shutdown)
+    return LogicalLink(
+        link=group[0],
+        members=tuple(live or pairs),
+        up=bool(live),
+        shutdown=shutdown,
+        all_members=tuple(pairs),
+    )
 
 
 def _shutdown(end: AnyEnd) -> Fault | None:

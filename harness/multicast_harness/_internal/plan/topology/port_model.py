@@ -15,6 +15,7 @@ from multicast_harness._internal.plan.topology.broadcast_domains import Domain, 
 from multicast_harness._internal.plan.topology.live_links import LiveGroup, LiveLinkFinder
 from multicast_harness._internal.plan.topology.physical_links import LinkReader, PhysicalLink
 from multicast_harness._internal.plan.topology.port_channels import LogicalLink, bundle_links
+from multicast_harness._internal.plan.topology.shared_numbers import SharedNumbers
 from multicast_harness._internal.plan.topology.switch_ends import Chassis, HostEnd
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.profiles import DataPlane, Profile, is_file, load
@@ -39,22 +40,30 @@ class PortModel:
     graph: DomainGraph
     used: tuple[Domain, ...]
     live: tuple[LiveGroup, ...] = ()
+    shared: SharedNumbers | None = None
+    """The numbering of all states, if the scenario has ``configure`` steps."""
 
 
 def build_port_model(
-    variant: LoadedVariant, names: Names, errors: ErrorCollector, origin: LoadedVariant
+    variant: LoadedVariant,
+    names: Names,
+    errors: ErrorCollector,
+    origin: LoadedVariant,
+    with_vlans: Collection[str] = (),
 ) -> PortModel:
     """Build the port-level model of a scenario's network and derive its broadcast domains.
 
     VLANs that the timeline or the expectations of the variant ``origin`` refer to are also included.
+    ``with_vlans`` names the switch entries that are planned per VLAN even if their settings have no VLANs.
     """
     network = variant.scenario.network
-    switches = dict(_read_switches(network, names, variant.profiles, errors))
+    switches = dict(_read_switches(network, names, variant.profiles, errors, with_vlans))
     listed = _with_vlans(
         names, {(each, vlan) for each in switches.values() for vlan in each.listed_vlans}, switches
     )
     failing = {step.power_off for step in origin.scenario.timeline if step.power_off is not None}
-    physical = LinkReader(network, listed, switches, errors).read()
+    is_changing = variant.scenario.has_configure_steps
+    physical = LinkReader(network, listed, switches, errors, is_changing=is_changing).read()
     live = tuple(LiveLinkFinder(variant.scenario, origin.scenario, names, errors).find(physical, switches))
     links = _logical_links(physical, live, switches, errors, failing)
     graph = DomainGraph(links)
@@ -94,7 +103,11 @@ def _logical_links(
 
 
 def _read_switches(
-    network: Network, names: Names, own: Mapping[str, Profile], errors: ErrorCollector
+    network: Network,
+    names: Names,
+    own: Mapping[str, Profile],
+    errors: ErrorCollector,
+    with_vlans: Collection[str],
 ) -> Iterator[tuple[str, Chassis]]:
     for section, entries in (("switches", network.switches), ("bridges", network.bridges)):
         for entry, written in entries.items():
@@ -114,6 +127,7 @@ def _read_switches(
                     is_linux=profile is not None and profile.data_plane is DataPlane.LINUX_BRIDGE,
                     queries_by_default=profile is not None and bool(profile.querier),
                     scenario_line=errors.scenario_line,
+                    needs_vlans=entry in with_vlans,
                 )
                 yield name, chassis
 

@@ -6,7 +6,8 @@ variant. Unnamed ports are numbered after the named ports.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections import Counter
+from collections.abc import Hashable, Sequence
 from dataclasses import replace
 from itertools import count
 from typing import Any
@@ -18,13 +19,16 @@ from multicast_harness._internal.plan.topology.bonds import HOST_PORT, PlannedBo
 from multicast_harness._internal.plan.topology.broadcast_domains import Crossing, Domain, attach_host
 from multicast_harness._internal.plan.topology.cables import PortRequest, number_ports
 from multicast_harness._internal.plan.topology.link_faults import list_disconnections
+from multicast_harness._internal.plan.topology.links import Cable, link_cable
 from multicast_harness._internal.plan.topology.live_links import LiveGroup, host_end
 from multicast_harness._internal.plan.topology.numbered_device import Device
 from multicast_harness._internal.plan.topology.numbering import NumberedDevices
 from multicast_harness._internal.plan.topology.port_channels import AnyEnd, LogicalLink, channel_mode
 from multicast_harness._internal.plan.topology.port_model import PortModel
 from multicast_harness._internal.plan.topology.ports import Place, Wiring
+from multicast_harness._internal.plan.topology.shared_numbers import PortNumbers
 from multicast_harness._internal.plan.topology.switch_ends import HostEnd, SwitchEnd
+from multicast_harness._internal.plan.topology.wires import list_wires
 from multicast_harness._internal.plan.types.devices import End, PlanLink
 from multicast_harness._internal.plan.types.live_ports import LiveMember, LivePort, PortVlan
 from multicast_harness._internal.scenario.sections.bonds import Bond, BondMode, LacpRate
@@ -61,6 +65,8 @@ class _Wirer:
         self._further_members = {link for group in model.live for link in group.adapters[1:]}
         self._lanes = self._find_lanes()
         self._ports = self._number_ports()
+        self._wired: dict[LogicalLink, list[Cable]] = {}
+        """The planned links of each logical link, with side 0 first."""
 
     def wire(self) -> Wiring:
         hosts: dict[str, list[LogicalLink]] = {}
@@ -78,6 +84,10 @@ class _Wirer:
             self._wire_live_port(group)
         for links in standby.values():
             (self._wire_host_bond if isinstance(links[0].a, HostEnd) else self._wire_bridge_bond)(links)
+        if self._model.shared is not None:
+            for link in self._model.links:
+                numbered = (self._ports.get((link, 0), ""), self._ports[link, 1])
+                self._wiring.wires.extend(list_wires(link, self._wired.get(link, ()), numbered))
         return self._wiring
 
     # --- ports --------------------------------------------------------------------------------------------
@@ -129,7 +139,50 @@ class _Wirer:
                 taken.update((domain, number) for domain in domains)
                 numbers[link, side] = number
         numbers.update(zip(requests, number_ports(tuple(requests.values()), self._errors), strict=True))
+        if self._model.shared is not None:
+            numbers = self._share_numbers(numbers, self._model.shared.ports)
         return {key: f"p{number}" for key, number in numbers.items()}
+
+    def _share_numbers(
+        self, numbers: dict[tuple[LogicalLink, int], int], shared: PortNumbers
+    ) -> dict[tuple[LogicalLink, int], int]:
+        """Replace the port numbers of this state with the numbers that the ports have in all states."""
+        found = {}
+        parallel: Counter[Hashable] = Counter()
+        for (link, side), number in numbers.items():
+            end, peer = (link.a, link.b) if side == 0 else (link.b, link.a)
+            assert isinstance(end, SwitchEnd)
+            switch = end.chassis.name
+            if end.wanted == number:
+                shared.reserve(switch, number)
+                found[link, side] = number
+                continue
+            identity: Hashable = end.name
+            if end.chassis.numbers.get(end.name) != number:  # the port is known only by its peer
+                neighbour = (switch, end.name, _owner(peer), peer.name, link.link.standby_member)
+                parallel[neighbour] += 1
+                identity = (neighbour, parallel[neighbour])
+            found[link, side] = shared.number_of(switch, identity, number)
+        return found
+
+    def _name_in_domain(self, link: LogicalLink, side: int, domain: str, port: str, far_domain: str) -> str:
+        """Return the name that a switch port has in one broadcast domain."""
+        if self._model.shared is None:
+            return port
+        end, peer = (link.a, link.b) if side == 0 else (link.b, link.a)
+        identity: Hashable
+        if side == 0 and link.link.standby_member:
+            identity = HOST_PORT  # the port of a bridge that leads to its own bond
+        elif isinstance(peer, SwitchEnd):
+            identity = (far_domain, self._ports[link, 1 - side], link.link.standby_member)
+        elif link in self._live:  # the adapters of a node can replace each other on a live port
+            identity = self._nodes[peer.name][0].node or peer.name
+        else:
+            identity = (peer.name, link.link.standby_member)
+        name = self._model.shared.ports.name_in(_owner(end), domain, port, identity)
+        if name != port:
+            self._wiring.physical_ports[End(device=domain, port=name)] = End(device=domain, port=port)
+        return name
 
     def _port_mtu(self, link: LogicalLink, side: int) -> int:
         """Return the MTU of the port at one end of a logical link, which is the smallest MTU of the port's
@@ -148,16 +201,23 @@ class _Wirer:
             mtus.append(min(own, default=given or end.chassis.written.mtu or self._mtu))
         return min(mtus)
 
-    def _add_port(self, link: LogicalLink, side: int, domain: str, tag: int, port: str = "") -> Place:
+    def _add_port(
+        self, link: LogicalLink, side: int, domain: str, tag: int, *, port: str = "", far: str = ""
+    ) -> Place:
         """Record the settings of the switch port at one end of a link, for one broadcast domain.
 
-        Return the name of the broadcast domain and the name of the port.
+        ``far`` is the broadcast domain at the other end of a link between switches. Return the name of the
+        broadcast domain and the name of the port.
         """
         end, peer = (link.a, link.b) if side == 0 else (link.b, link.a)
         assert isinstance(end, SwitchEnd)
-        place = (domain, port or self._ports[link, side])
+        port = port or self._ports[link, side]
+        place = (domain, self._name_in_domain(link, side, domain, port, far))
+        label = end.name
+        if not label and place[1] != port:  # settings and messages use the port's own name
+            label = port
         fields: dict[str, Any] = {
-            "label": end.name,
+            "label": label,
             "line": end.port.lines.get("port", ""),
             "lines": tuple(item for item in end.port.lines.items() if item[0] != "port"),
             "tagged": tag != UNTAGGED,
@@ -178,7 +238,7 @@ class _Wirer:
             assert isinstance(each, SwitchEnd)
             for name in filter(None, (each.name, each.member)):
                 self._wiring.port_names.setdefault(
-                    f"{each.chassis.name}:{name}", f"{end.chassis.name}:{place[1]}"
+                    f"{each.chassis.name}:{name}", f"{end.chassis.name}:{port}"
                 )
         return place
 
@@ -190,6 +250,7 @@ class _Wirer:
         domain, fault = attach_host(link, host)
         place = self._wiring.places[host.name] = self._add_port(link, 1, _name(domain), host.tag)
         ends = (End(device=host.name, port="eth0"), End(device=place[0], port=place[1]))
+        self._wired[link] = [ends]
         if link in self._live:  # the lab filters the VLANs, and the link keeps its carrier
             fault = None
         if fault is not None or not link.up:
@@ -234,10 +295,12 @@ class _Wirer:
     def _wire_link(self, link: LogicalLink) -> None:
         ends: list[End] = []
         for near, far, tag in self._lanes.get(link, ()):
-            a, b = self._add_port(link, 0, near, tag), self._add_port(link, 1, far, tag)
+            a = self._add_port(link, 0, near, tag, far=far)
+            b = self._add_port(link, 1, far, tag, far=near)
             mtu, b_mtu = (self._wiring.port_fields[place]["mtu"] for place in (a, b))
             self._wiring.links.append((PlanLink(a=a, b=b, mtu=mtu, b_mtu=b_mtu, up=link.up), link.link.loc))
             ends += (End(device=device, port=port) for device, port in (a, b))
+            self._wired.setdefault(link, []).append((ends[-2], ends[-1]))
         assert isinstance(link.a, SwitchEnd)
         if ends:
             name = f"{link.a.chassis.name}:{ends[0].port}"
@@ -304,9 +367,9 @@ class _Wirer:
             for near, far, tag in self._lanes.get(link, ()):
                 members.setdefault(near, {})[link.link.standby_member] = (
                     link,
-                    self._add_port(link, 1, far, tag),
+                    self._add_port(link, 1, far, tag, far=near),
                 )
-                stems[near] = self._add_port(link, 0, near, tag, self._ports[links[0], 0])
+                stems[near] = self._add_port(link, 0, near, tag, port=self._ports[links[0], 0])
         for domain, own in members.items():
             device = replace(self._domains[domain], mtu=self._wiring.port_fields[stems[domain]]["mtu"])
             self._add_bond(device, bridge.chassis.written.bond, links, own, stems[domain])
@@ -341,5 +404,7 @@ class _Wirer:
                 for link in planned.links
             ),
         )
+        for member in planned.links:
+            self._wired.setdefault(members[member.a[1]][0], []).append(link_cable(member))
         self._wiring.bonds.append(planned)
         return planned

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from multicast_harness._internal.plan.resolve import addresses
 from multicast_harness._internal.plan.resolve.device_names import bond_name, chassis_of
@@ -34,6 +34,9 @@ from multicast_harness._internal.plan.types.devices import End, PeerKind, PlanHo
 from multicast_harness._internal.plan.types.disconnections import Disconnection
 from multicast_harness._internal.plan.types.live_ports import LivePort
 from multicast_harness._internal.scenario.sections.network import Network
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.plan.topology.wires import Wire
 
 Place = tuple[str, str]
 """A switch port, as a pair of the switch or VLAN name and the port name."""
@@ -62,6 +65,10 @@ class Wiring:
     """The ends of host links that stay down because of a configuration fault, even after a link_up step."""
     disconnections: tuple[Disconnection, ...] = ()
     live_ports: list[LivePort] = field(default_factory=list)
+    wires: list[Wire] = field(default_factory=list)
+    """The physical links. They are listed only if the scenario has ``configure`` steps."""
+    physical_ports: dict[End, End] = field(default_factory=dict)
+    """Maps each port that has an additional name (see ``PortNumbers.name_in``) to its own name."""
 
 
 def assign_ports(

@@ -147,6 +147,10 @@ class SpanningTree:
             return _TimedTree(switches, links, up, settings)
         return SpanningTree(switches, [(link.a[0], link.b[0]) for link in links], up, settings)
 
+    def reconfigure(self, settings: TreeSettings) -> None:
+        """Replace the timers and the edge ports."""
+        self._settings = settings
+
     def switch(self, link: int, *, up: bool, at_s: float, line: int) -> tuple[Change, ...]:
         """Bring a link up or down, and return the spanning tree's immediate changes to other links."""
         if up:
@@ -208,16 +212,16 @@ class _TimedTree(SpanningTree):
         self._ranked = sorted(switches, key=lambda name: not settings.starts_at(name))
         ranks = {name: rank for rank, name in enumerate(self._ranked)}
         self._ports: dict[int, tuple[PortId, PortId]] = {}
-        edge_ports: set[PortId] = set()
+        self._port_ids: dict[tuple[str, str], PortId] = {}
         for number, link in enumerate(links):
             a, b = (PortId(ranks[switch], int(port.removeprefix("p"))) for switch, port in (link.a, link.b))
             if link.a not in settings.host_links and a.bridge != b.bridge:
                 self._ports[number] = a, b
-            edge_ports.update(port for port, end in ((a, link.a), (b, link.b)) if end in settings.edge_ports)
+            self._port_ids |= {link.a: a, link.b: b}
         self._protocol = TreeProtocol(
-            [settings.timers[chassis_of(name)] for name in self._ranked],
+            self._timers(),
             [ports for number, ports in self._ports.items() if number in self._up],
-            edge_ports,
+            self._edge_ports(),
         )
         self._changed_s = math.inf
         self._line = 0
@@ -225,6 +229,16 @@ class _TimedTree(SpanningTree):
         self._blocking = self._find_blocking_ends(0.0)
         self.forwarding = {number for number, link in enumerate(links) if link.a in settings.host_links}
         self.forwarding.update(self._up.intersection(self._ports).difference(self._blocking))
+
+    def _timers(self) -> list[SwitchTree]:
+        return [self._settings.timers[chassis_of(name)] for name in self._ranked]
+
+    def _edge_ports(self) -> set[PortId]:
+        return {port for end, port in self._port_ids.items() if end in self._settings.edge_ports}
+
+    def reconfigure(self, settings: TreeSettings) -> None:
+        super().reconfigure(settings)
+        self._protocol.reconfigure(self._timers(), self._edge_ports())
 
     def switch(self, link: int, *, up: bool, at_s: float, line: int) -> tuple[Change, ...]:
         if up:

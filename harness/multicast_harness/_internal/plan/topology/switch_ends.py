@@ -34,6 +34,13 @@ class Fault:
     """Whether frames may still cross the misconfigured link in one direction on a real switch."""
 
 
+def uses_vlans(switch: Switch) -> bool:
+    """Return whether the settings of a switch distinguish VLANs."""
+    ports = switch.ports.values()
+    has_vlan_ports = any(port.mode == "trunk" or "vlan" in port.model_fields_set for port in ports)
+    return bool(switch.vlans) or has_vlan_ports or not switch.vlan_aware
+
+
 @dataclass(frozen=True, kw_only=True, eq=False)
 class Chassis:
     """A physical switch. ``scenario_line`` formats a location in the scenario file as ``file:line``."""
@@ -44,14 +51,13 @@ class Chassis:
     is_linux: bool
     queries_by_default: bool
     scenario_line: Callable[[Loc], str]
+    needs_vlans: bool = False
+    """Whether the switch has VLANs in another state of the network."""
 
     @cached_property
     def has_vlans(self) -> bool:
         """Whether the switch is planned as one broadcast domain per VLAN."""
-        written = self.written
-        ports = written.ports.values()
-        uses_vlans = any(port.mode == "trunk" or "vlan" in port.model_fields_set for port in ports)
-        return bool(written.vlans) or uses_vlans or not written.vlan_aware
+        return self.needs_vlans or uses_vlans(self.written)
 
     @property
     def has_every_vlan(self) -> bool:

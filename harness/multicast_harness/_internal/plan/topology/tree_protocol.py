@@ -68,6 +68,11 @@ class TreeProtocol:
         self.advance(0.0)
         self.forwards_at_s = dict.fromkeys(self.forwards_at_s, -math.inf)
 
+    def reconfigure(self, bridges: Sequence[SwitchTree], edge_ports: Collection[PortId]) -> None:
+        """Replace the settings of the switches and the edge ports. Running timers are not changed."""
+        self._bridges = bridges
+        self._edge_ports = edge_ports
+
     def set_link(self, link: tuple[PortId, PortId], *, up: bool) -> None:
         """Bring a link up or down. The other ports react in the next call to ``advance``."""
         for port, peer in (link, link[::-1]):

@@ -123,8 +123,8 @@ class Action:
 
     - CONFIGURE: ``behaviour`` replaces the whole configuration of the switch ``target``.
     - RECONFIGURE: a ``configure`` step takes effect. ``switches`` holds all switches of the plan with their
-      new MTUs and filters, and ``live_ports`` holds all live ports. Separate actions change the state of
-      links and the snooping settings.
+      new MTUs and filters, and ``live_ports`` holds all live ports. ``impaired`` holds the ports that stop
+      blocking. Separate actions change the state of links and the snooping settings.
     - START/STOP_QUERIER: the switch or host ``target`` starts or stops its querier for ``dialect``. For a
       switch, ``behaviour`` is the resulting configuration.
     - LINK_DOWN/UP: ``ends`` holds both ends of the link, or is empty if the spanning tree blocks it anyway.

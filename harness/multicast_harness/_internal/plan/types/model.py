@@ -58,6 +58,7 @@ from multicast_harness._internal.plan.types.expected import (
 from multicast_harness._internal.plan.types.fencing import FencingPolicy
 from multicast_harness._internal.plan.types.live_ports import LivePort
 from multicast_harness._internal.plan.types.native_tree import NativeTree
+from multicast_harness._internal.plan.types.network_states import ConfigureStep, NetworkState
 from multicast_harness._internal.plan.types.optional import optional
 from multicast_harness._internal.plan.types.overlays import PlanVxlan, carriers
 from multicast_harness._internal.plan.types.programs import PlanProgram
@@ -177,6 +178,69 @@ class Plan:
     """The switches that a lab must not emulate, because the scenario marks them as ``real``."""
     real_ports: tuple[tuple[End, str], ...] = optional(())
     """The ports of the real switch, with the interfaces that the user has mapped to them."""
+    states: tuple[NetworkState, ...] = optional(())
+    """The initial network and the network after each ``configure`` step, if the scenario has such steps.
+
+    ``switches`` and ``links`` then contain the ports and links of all states. See ``network_at``.
+    """
+
+    @property
+    def configure_steps(self) -> tuple[ConfigureStep, ...]:
+        """The ``configure`` steps in chronological order."""
+        return tuple(state.step for state in self.states if state.step is not None)
+
+    def configure_steps_until(self, at_s: float) -> tuple[ConfigureStep, ...]:
+        """Return the ``configure`` steps that have taken effect by ``at_s``. The last one is in force."""
+        return tuple(step for step in self.configure_steps if step.at_s <= at_s)
+
+    def network_at(self, at_s: float) -> Plan:
+        """Return the plan as if it had only the network that is in force at ``at_s``.
+
+        The result has the switches, ports, links, host locations, live ports and disconnections of that
+        state, without pass-through devices and without ``states``. Its links are up if they are configured to
+        be up. It has all actions of this plan, without the link ends that the state lacks. A plan without
+        ``configure`` steps is returned unchanged.
+        """
+        return self.network_after(len(self.configure_steps_until(at_s)))
+
+    def network_after(self, steps: int) -> Plan:
+        """Like ``network_at``, but for the state after a number of ``configure`` steps."""
+        if not self.states:
+            return self
+        if steps not in self._views:
+            from multicast_harness._internal.plan.types.state_views import view_of_state  # noqa: PLC0415  that module imports this one
+
+            self._views[steps] = view_of_state(self, steps)
+        return self._views[steps]
+
+    def links_at(self, at_s: float) -> tuple[PlanLink, ...]:
+        """Return those of the plan's ``links`` that exist at ``at_s``, whether they are up or down."""
+        return self.links_after(len(self.configure_steps_until(at_s)))
+
+    def links_after(self, steps: int) -> tuple[PlanLink, ...]:
+        """Like ``links_at``, but for the state after a number of ``configure`` steps."""
+        if not self.states:
+            return self.links
+        state = self.states[steps]
+        ports = {(place.switch, place.port) for place in state.places}
+        for link in state.links:
+            ports.update((link.a, link.b))
+        return tuple(link for link in self.links if link.b in ports)
+
+    @cached_property
+    def _views(self) -> dict[int, Plan]:
+        return {}
+
+    @cached_property
+    def switches_ever(self) -> tuple[PlanSwitch, ...]:
+        """The switches at the start, followed by the switches after each ``configure`` step."""
+        later = (switch for action in self.actions for switch in action.switches)
+        return (*self.switches, *later)
+
+    @cached_property
+    def has_filters(self) -> bool:
+        """Whether any switch has packet filters at any time."""
+        return any(switch.filters for switch in self.switches_ever)
 
     @cached_property
     def real_switches(self) -> tuple[str, ...]:

@@ -53,11 +53,28 @@ class PortBlocker:
         links: Sequence[PlanLink],
         impaired: Iterable[ImpairedEnd],
     ) -> None:
+        self._hosts = hosts
         self._switches = {switch.name: switch for switch in switches}
         self._ports: dict[End, Port] = {}
         self._peers: dict[End, End] = {}
         self._ports_of: dict[str, list[End]] = defaultdict(list)
         """The ports with a delay that lead to each host or bond."""
+        self._read_delays(switches)
+        self._links = [link for link in links if not self._switches[link.a[0]].is_bond]
+        self._up = {_end(host.switch, host.port) for host in hosts if host.up}
+        for link in links:
+            if link.up:
+                self._up.update((_end(*link.a), _end(*link.b)))
+        self._impairments = {entry.end: entry.impairments for entry in impaired}
+        self._blocked: set[End] = set()
+        self._timers: dict[End, PortBlock] = {}
+        """The blocked ports whose link is up."""
+        self._forwarded_s = -math.inf
+
+    def _read_delays(self, switches: Iterable[PlanSwitch]) -> None:
+        """Replace the delays of all ports."""
+        self._ports.clear()
+        self._ports_of.clear()
         for switch in switches:
             for port in switch.ports:
                 if port.delay is not None:
@@ -65,19 +82,9 @@ class PortBlocker:
                     self._ports[end] = port
                     self._peers[end], self._peers[peer] = peer, end
                     self._ports_of[port.peer].append(end)
-        self._links = [link for link in links if not self._switches[link.a[0]].is_bond]
-        self._up = {_end(host.switch, host.port) for host in hosts if host.up}
-        for link in links:
-            if link.up:
-                self._up.update((_end(*link.a), _end(*link.b)))
-        for host in hosts:
+        for host in self._hosts:
             if self._switches[host.switch].is_bond:
                 self._ports_of[host.name] = self._ports_of[host.switch]
-        self._impairments = {entry.end: entry.impairments for entry in impaired}
-        self._blocked: set[End] = set()
-        self._timers: dict[End, PortBlock] = {}
-        """The blocked ports whose link is up."""
-        self._forwarded_s = -math.inf
 
     def block_before(self, action: Action) -> list[Action]:
         """Return the actions that block the ports whose link ``action`` brings up, or restarts."""
@@ -152,6 +159,8 @@ class PortBlocker:
 
     def follow(self, action: Action) -> Action | None:
         """Return an action with the impairments that the ports' states require, or None if it is obsolete."""
+        if action.kind is ActionKind.RECONFIGURE:
+            return self._reconfigure(action)
         if action.kind in _LINK_STATES:
             for end in action.ends:
                 if _LINK_STATES[action.kind]:
@@ -166,6 +175,15 @@ class PortBlocker:
             return action
         self._impairments.update((entry.end, entry.own_impairments) for entry in action.impaired)
         return replace(action, impaired=tuple(self._state_of(entry.end) for entry in action.impaired))
+
+    def _reconfigure(self, action: Action) -> Action:
+        """Take over the new delays. A blocking port that has become an edge port forwards at once."""
+        self._read_delays(action.switches)
+        released = sorted(self._blocked - self._ports.keys(), key=lambda end: (end.device, end.port))
+        for end in released:
+            self._blocked.remove(end)
+            self._timers.pop(end, None)
+        return replace(action, impaired=self._states_of_links(released))
 
     def _follow_block(self, action: Action, block: PortBlock) -> Action | None:
         if action.kind is ActionKind.TOPOLOGY_CHANGE:

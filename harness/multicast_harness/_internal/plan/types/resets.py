@@ -69,7 +69,7 @@ class ResetTracker:
             for dialect, querier in host.querier.items():
                 self._queriers[host.name, dialect] = querier.on
         self._blocker: PortBlocker | None = None
-        if has_port_delays(plan.switches):
+        if has_port_delays(plan.switches_ever):
             self._blocker = PortBlocker(plan.switches, plan.hosts, plan.links, plan.impaired)
 
     def is_reset(self, node: str) -> bool:

@@ -12,6 +12,7 @@ from multicast_harness._internal.scenario.fields import (
     SwitchName,
     TimeExpression,
 )
+from multicast_harness._internal.scenario.sections.configure import Configure
 from multicast_harness._internal.scenario.sections.hosts import Forge
 from multicast_harness._internal.scenario.sections.links import Flap, Impair, Silence
 from multicast_harness._internal.scenario.sections.linux import LinuxStep
@@ -43,6 +44,7 @@ class SetSwitch(SwitchSettings):
 
 ACTIONS = (
     "set",
+    "configure",
     "start_querier",
     "stop_querier",
     "start_mld_querier",
@@ -90,6 +92,13 @@ class Step(Strict):
         None, description="A name that expectations can use to refer to the time of this step."
     )
     set: SetSwitch | None = Field(None, description="Change the settings of a switch.")
+    configure: Configure | None = Field(
+        None,
+        description=(
+            "Reconfigure switches or move cables. The changes are merged over the network, in addition to "
+            "those of earlier steps."
+        ),
+    )
     start_querier: SwitchName | None = Field(
         None,
         description=(

@@ -1,0 +1,40 @@
+"""Collect the assumptions and warnings of all states of a network."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+
+from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.plan.plan_warnings import warnings_of
+from multicast_harness._internal.plan.reconfiguration.states import PlannedState
+from multicast_harness._internal.plan.reconfiguration.union import NetworkUnion
+from multicast_harness._internal.plan.settings.firewall import PlanWarning
+from multicast_harness._internal.plan.stand_ins import with_assumptions
+from multicast_harness._internal.plan.types.conditional import ConditionalAssumption
+from multicast_harness._internal.plan.types.model import Plan
+
+
+def with_findings(
+    plan: Plan, union: NetworkUnion, made: Iterable[Assumption], of_steps: Iterable[PlanWarning]
+) -> Plan:
+    """Return the plan with the assumptions and warnings of each state, and those of the timeline."""
+    numbers: dict[PlannedState, int] = {union.initial: 0}
+    for number, transition in enumerate(union.transitions, 1):
+        numbers.setdefault(transition.state, number)
+    initial = union.initial.variant
+    assumptions: list[Assumption] = []
+    conditional: list[ConditionalAssumption] = []
+    warnings = [*initial.warnings, *(initial.where(loc).problem(text) for loc, text in of_steps)]
+    for state, number in numbers.items():
+        view = with_assumptions(plan.network_after(number), state.variant, state.names, state.assumptions)
+        assumptions += view.assumptions
+        conditional += view.conditional_assumptions
+        for loc, text in (*state.network.warnings, *warnings_of(state.variant, state.names, view)):
+            warnings.append(state.variant.where(loc).problem(text))
+    return replace(
+        plan,
+        assumptions=tuple(dict.fromkeys((*assumptions, *made))),
+        conditional_assumptions=tuple(dict.fromkeys(conditional)),
+        warnings=tuple(dict.fromkeys(warnings)),
+    )

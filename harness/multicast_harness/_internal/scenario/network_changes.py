@@ -1,0 +1,108 @@
+"""Apply the ``configure`` steps of a scenario to its network, and list the values that they change."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+
+from pydantic import ValidationError
+
+from multicast_harness._internal.errors import Problem, ScenarioError
+from multicast_harness._internal.scenario import validation_errors
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.scenario.sections.network import Network
+from multicast_harness._internal.scenario.source import (
+    FilePosition,
+    Mapping,
+    Node,
+    Sequence,
+    merge,
+    put,
+    to_data,
+)
+from multicast_harness._internal.scenario.vlans import with_vlans_as_mappings
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ValueChange:
+    """A value below ``network`` that differs between two states. A missing value is None."""
+
+    path: tuple[str, ...]
+    before: Node | None
+    after: Node | None
+
+
+def network_tree(variant: LoadedVariant) -> Node:
+    """Return the YAML tree of a variant's network."""
+    return variant.tree.get("network") or Mapping(entries=(), where=variant.tree.where)
+
+
+def step_tree(variant: LoadedVariant, index: int) -> Mapping:
+    """Return the YAML tree of the changes in the ``configure`` step with the given index."""
+    timeline = variant.tree.get("timeline")
+    assert isinstance(timeline, Sequence)
+    step = timeline.items[index]
+    assert isinstance(step, Mapping)
+    changes = step.get("configure")
+    assert changes is not None
+    changes = with_vlans_as_mappings(changes)
+    assert isinstance(changes, Mapping)
+    return changes
+
+
+def merge_step(network: Node, step: Mapping) -> Node:
+    """Return the YAML tree of a network after a ``configure`` step."""
+    return merge(network, step, append=frozenset())
+
+
+def with_network(variant: LoadedVariant, network: Node) -> LoadedVariant:
+    """Return a variant with another network. Raises ScenarioError if the network's structure is invalid."""
+    try:
+        validated = Network.model_validate(to_data(network))
+    except ValidationError as error:
+        raise ScenarioError(validation_errors.problems(error, network, Network)) from None
+    tree = put(variant.tree, ("network",), network)
+    assert isinstance(tree, Mapping)
+    return replace(variant, scenario=variant.scenario.model_copy(update={"network": validated}), tree=tree)
+
+
+def locate_at_step(problem: Problem, step: Mapping) -> Problem:
+    """Return an error of the network after a step, with a position inside that step."""
+    position = FilePosition(file=problem.file, line=problem.line, column=problem.column)
+    if position in _positions(step):
+        return problem
+    origin = f"{problem.file.name}:{problem.line}"
+    return step.where.problem(f"after this step, {origin} is invalid: {problem.message}")
+
+
+def _positions(node: Node) -> Iterator[FilePosition]:
+    yield node.where
+    if isinstance(node, Mapping):
+        for key, value in node.entries:
+            yield key.where
+            yield from _positions(value)
+    elif isinstance(node, Sequence):
+        for item in node.items:
+            yield from _positions(item)
+
+
+def changed_values(
+    before: Node | None, after: Node | None, path: tuple[str, ...] = ()
+) -> Iterator[ValueChange]:
+    """Yield the scalars, lists and empty mappings that differ between two YAML trees."""
+    if before is after:
+        return
+    present = [node for node in (before, after) if node is not None]
+    keys: dict[str, None] = {}
+    for node in present:
+        if isinstance(node, Mapping):
+            keys.update(dict.fromkeys(key.text for key, _ in node.entries))
+    if keys and all(isinstance(node, Mapping) for node in present):
+        for name in keys:
+            yield from changed_values(_child(before, name), _child(after, name), (*path, name))
+    elif before is None or after is None or to_data(before) != to_data(after):
+        yield ValueChange(path=path, before=before, after=after)
+
+
+def _child(node: Node | None, name: str) -> Node | None:
+    return node.get(name) if isinstance(node, Mapping) else None
