@@ -127,7 +127,7 @@ _NODES_BY_SWITCH = {"sw1": ("db1", "db2"), "sw2": ("db3",)}
 
 @dataclass(frozen=True, kw_only=True)
 class _Syntax:
-    """The templates for the configuration of a switch that snoops and is not a querier."""
+    """The templates for the configuration of a switch that snoops and has no querier."""
 
     header: str
     port: str
@@ -253,6 +253,19 @@ def _on_catalyst(pattern: str, *lines: str) -> Edit:
     return sub(pattern, r"^spanning-tree mode", "\n".join((*lines, r"\g<0>")))
 
 
+# Without a router port, these switches flood once the memberships have expired, which would end the fault.
+_CATALYSTS_WITHOUT_QUERIER = (
+    *_two_switches(_CATALYST),
+    _on_catalyst("sw*.cfg", "ip igmp snooping vlan 20 mrouter interface Gi1/0/24"),
+)
+# These switches flood a group without members. A lasting fault needs a querier and a node that ignores it.
+_NETGEARS_WITH_SILENT_NODE = (
+    *_two_switches(_FASTPATH),
+    sub("sw1.cfg", r"^set igmp 20\n", r"\g<0>set igmp querier 20\nset igmp querier 20 address 10.50.20.2\n"),
+    sub("sw1.cfg", r"^set igmp\n", r"\g<0>set igmp querier\nset igmp querier version 2\n"),
+    sub("db2/etc/sysconfig/iptables", "^COMMIT", r"-A INPUT -p igmp -j DROP\n\g<0>"),
+)
+
 _IPTABLES = "db*/etc/sysconfig/iptables"
 _DEFAULT_RULES = sub(
     _IPTABLES,
@@ -286,7 +299,7 @@ REMEDIES = (
     Remedy(
         name="querier-on-cisco-switch",
         site=_CENTOS,
-        fault=_two_switches(_CATALYST),
+        fault=_CATALYSTS_WITHOUT_QUERIER,
         correct=[
             _on_catalyst("sw1.cfg", "ip igmp snooping querier address 10.50.20.2", "ip igmp snooping querier")
         ],
@@ -339,7 +352,7 @@ REMEDIES = (
     Remedy(
         name="no-snooping-on-cisco",
         site=_CENTOS,
-        fault=_two_switches(_CATALYST),
+        fault=_CATALYSTS_WITHOUT_QUERIER,
         correct=[_on_catalyst("sw*.cfg", "no ip igmp snooping")],
         mistaken=[_on_catalyst("sw*.cfg", "no ip igmp snooping vlan 30")],
     ),
@@ -353,7 +366,7 @@ REMEDIES = (
     Remedy(
         name="no-snooping-on-netgear",
         site=_CENTOS,
-        fault=_two_switches(_FASTPATH),
+        fault=_NETGEARS_WITH_SILENT_NODE,
         correct=[sub("sw*.cfg", r"^set igmp.*\n", "")],
         mistaken=[sub("sw*.cfg", r"^set igmp 30\n", "")],
     ),
