@@ -13,7 +13,12 @@ from dataclasses import replace
 from ipaddress import IPv4Network
 from itertools import chain
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionKind, AssumptionTopic
+from multicast_harness._internal.assumptions import (
+    Assumption,
+    AssumptionCode,
+    AssumptionKind,
+    AssumptionTopic,
+)
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft import mtus
 from multicast_harness._internal.ingest.draft.addresses import subnet_of, switch_addresses, with_addresses
@@ -74,9 +79,9 @@ from multicast_harness._internal.ingest.draft.progress import DraftProgress, nam
 from multicast_harness._internal.ingest.draft.quorum_server import place_server
 from multicast_harness._internal.ingest.draft.reimport.earlier_cabling import carried_over, node_cables
 from multicast_harness._internal.ingest.draft.switches.assumptions import switch_assumptions
-from multicast_harness._internal.ingest.draft.switches.entries import SwitchTranscriber
+from multicast_harness._internal.ingest.draft.switches.connected import ConnectedSwitches
 from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
-from multicast_harness._internal.ingest.draft.switches.spanning_tree import TreeTranscriber
+from multicast_harness._internal.ingest.draft.switches.spanning_tree import LOOP_REASON, TreeTranscriber
 from multicast_harness._internal.ingest.draft.switches.static_ports import Neighbours, neighbours
 from multicast_harness._internal.ingest.draft.vlan import VlanChoice, choose_vlan, vlan_by_address
 from multicast_harness._internal.ingest.draft.vlan_selection import (
@@ -318,18 +323,15 @@ class _Placement:
             matched_lags=matched,
             forward_rules=forward,
             other_hosts=tuple(self.others.hosts),
-            transcribers={
-                name: SwitchTranscriber(
-                    name=name,
-                    configuration=configuration,
-                    index=index,
-                    connected=peers[name],
-                    addresses=addresses,
-                    cluster_vlan=self._vlan,
-                    mlag_peer=pairs.get(name, ""),
-                )
-                for name, configuration in self._switches.items()
-            },
+            connected=ConnectedSwitches(
+                configurations=self._switches,
+                index=index,
+                connected=peers,
+                links=joined,
+                mlag_peers=pairs,
+                addresses=addresses,
+                cluster_vlan=self._vlan,
+            ),
         )
 
     def remarks(self) -> Iterator[str]:
@@ -352,7 +354,8 @@ class _Placement:
         yield from switch_assumptions(
             site, {*other_vlans, *filter(None, (n.vlan for n in self.others.placed))}
         )
-        yield from TreeTranscriber(site, (site.vlan or DEFAULT_VLAN,)).loop_assumptions()
+        if loop := TreeTranscriber(site.connected, (site.vlan or DEFAULT_VLAN,)).unprotected_loop():
+            yield site.assume(AssumptionCode.SWITCH_PORT, LOOP_REASON, loop[0].between[0])
         for node in site.nodes:
             if (way := self._ways[node.name]) is not None:
                 yield from host_assumptions(node, way, site.vlan, subnet=self.subnet)
@@ -523,8 +526,8 @@ def _switches(
     required = site.unnamed_vlans(hosts)
     used = (site.index.parsed(switch, port) for switch, peers in site.peers.items() for port in peers)
     has_jumbo_ports = complete or any(port.mtu is not None for port in used)
-    trees = TreeTranscriber(site, vlans)
-    for name, transcriber in site.transcribers.items():
+    trees = TreeTranscriber(site.connected, vlans)
+    for name in site.switches:
         device = site.devices[name]
         existing = [vlan for vlan in vlans if device.has_vlan(vlan) is not False or (name, vlan) in required]
         ports: Mapping[str, object] = site.peers[name]
@@ -533,7 +536,7 @@ def _switches(
         mtu = mtus.switch_mtu(device, (*site.nodes, *interfaces))
         if has_jumbo_ports and device.max_packet_size() != STANDARD_MTU:
             mtu = device.max_packet_size()
-        settings = trees.add_to(name, transcriber.entry(None if site.vlan is None else existing, ports, mtu))
+        settings = trees.entry(name, None if site.vlan is None else existing, ports, mtu)
         yield DraftSwitch(name=name, title=site.switches[name].platform.title, settings=settings)
 
 

@@ -18,6 +18,7 @@ from multicast_harness._internal.ingest.draft.cables import SwitchCables
 from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink
 from multicast_harness._internal.ingest.draft.hosts.vlan_bridges import HostBridge
 from multicast_harness._internal.ingest.draft.model import DraftLink, DraftNode
+from multicast_harness._internal.ingest.draft.switches.connected import ConnectedSwitches
 from multicast_harness._internal.ingest.draft.switches.entries import SwitchTranscriber
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.secrets import redact
@@ -57,7 +58,7 @@ class DraftProgress:
     """The LAGs whose mode or member ports are unknown and are assumed to match the device at the other end of
     the link.
     """
-    transcribers: Mapping[str, SwitchTranscriber]
+    connected: ConnectedSwitches
     other_hosts: Sequence[Configuration] = ()
     """The host configurations that are used for the cluster's other links and its quorum device."""
     forward_rules: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
@@ -67,6 +68,11 @@ class DraftProgress:
     def index(self) -> PortIndex:
         """The ports of the switches."""
         return self.cabling.index
+
+    @property
+    def transcribers(self) -> Mapping[str, SwitchTranscriber]:
+        """The transcriber of each switch."""
+        return self.connected.transcribers
 
     @property
     def devices(self) -> Mapping[str, Device]:

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.model import ScenarioValue
 from multicast_harness._internal.ingest.draft.switches.settings import svi_of, vlan_settings
-from multicast_harness._internal.site.devices import AclEntry, Device, Port, RoutedInterface
+from multicast_harness._internal.site.devices import AclEntry, Device, Port, RoutedInterface, vlan_subject
 from multicast_harness._internal.site.port_flags import enabled_flags
 from multicast_harness._internal.site.port_index import PortIndex, member_vlans
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
@@ -36,7 +36,8 @@ class SwitchTranscriber:
     """Builds the definition of one switch for a scenario file.
 
     ``connected`` lists the ports and LAGs that nodes and links use. ``addresses`` lists the addresses that
-    may be assigned to the switch in the cluster's VLAN.
+    may be assigned to the switch in the cluster's VLAN. ``sources`` holds the file of each port or VLAN that
+    does not come from ``configuration``.
     """
 
     name: str
@@ -46,6 +47,7 @@ class SwitchTranscriber:
     addresses: Collection[str]
     cluster_vlan: int | None
     mlag_peer: str = ""
+    sources: Mapping[str, str] = field(default_factory=dict)
 
     def entry(self, vlans: Collection[int] | None, ports: Collection[str], mtu: int | None) -> _Entry:
         """Return the switch's definition for a scenario file, including the given VLANs, ports and LAGs.
@@ -105,7 +107,7 @@ class SwitchTranscriber:
         if svi is not None:
             acls = self._applied_acls(svi)
             found, lines = found | acls, lines | {key: svi.lines.get(key, 0) for key in acls}
-        return found | self._lines(lines)
+        return found | self._lines(vlan_subject(number), lines)
 
     def used_acls(self, ports: Iterable[str], vlans: Iterable[int]) -> dict[str, tuple[AclEntry, ...]]:
         """Return the access lists that are applied to the given switch ports and VLANs."""
@@ -119,7 +121,7 @@ class SwitchTranscriber:
 
     @property
     def _device(self) -> Device:
-        return self.configuration.device
+        return self.index.devices[self.name]
 
     def _applied_acls(self, user: Port | RoutedInterface) -> _Entry:
         applied = {"acl_in": user.acl_in, "acl_out": user.acl_out}
@@ -161,20 +163,22 @@ class SwitchTranscriber:
         found |= {flag.key: True for flag in enabled_flags(port)}
         found |= self._applied_acls(port)
         cited = {key: number for key, number in port.lines.items() if key in found or key in _ALWAYS_CITED}
-        yield name, found | self._lines(cited)
+        yield name, found | self._lines(name, cited)
         for member in (self.index.ports(self.name).get(name) for name in port.members):
             if member is not None and (own := self._link_keys(member, port.mtu)):
-                yield (
-                    member.name,
-                    own | self._lines({key: member.lines.get(key, 0) for key in ("port", *own)}),
-                )
+                cited = {key: member.lines.get(key, 0) for key in ("port", *own)}
+                yield member.name, own | self._lines(member.name, cited)
 
     def _link_keys(self, port: Port, default_mtu: int | None) -> _Entry:
         found: _Entry = {"state": "down"} if port.is_down else {}
         return found | ({} if port.mtu is None or port.mtu == default_mtu else {"mtu": port.mtu})
 
-    def _lines(self, numbers: Mapping[str, int]) -> _Entry:
-        source = self.configuration.ledger.source
+    def source(self, subject: str) -> str:
+        """Return the name of the file that configures a port or a VLAN."""
+        return self.sources.get(subject, self.configuration.ledger.source)
+
+    def _lines(self, subject: str, numbers: Mapping[str, int]) -> _Entry:
+        source = self.source(subject)
         lines: _Entry = {key: f"{source}:{number}" for key, number in numbers.items() if number}
         return {"lines": lines} if lines else {}
 

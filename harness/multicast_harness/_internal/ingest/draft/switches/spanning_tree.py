@@ -6,12 +6,11 @@ whole scenario, but is cited under ``lines`` in place of a configuration line.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from functools import cached_property
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.draft.model import ScenarioValue, forms_loop
-from multicast_harness._internal.ingest.draft.progress import DraftProgress
+from multicast_harness._internal.ingest.draft.model import DraftLink, ScenarioValue, forms_loop
+from multicast_harness._internal.ingest.draft.switches.connected import ConnectedSwitches
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.port_index import member_vlans
 from multicast_harness._internal.site.port_trees import (
@@ -23,6 +22,10 @@ from multicast_harness._internal.site.port_trees import (
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 from multicast_harness._internal.site.tree_settings import ASSUMED
 
+LOOP_REASON = (
+    "the links between the switches form a loop, and a spanning tree is assumed to block it "
+    "although the configurations enable none"
+)
 _Entry = dict[str, ScenarioValue]
 _KEYS = {
     "runs": "mode",
@@ -51,13 +54,19 @@ class TreeTranscriber:
     of its ports, so that importing it again without them gives the same keys.
     """
 
-    def __init__(self, site: DraftProgress, vlans: Collection[int]) -> None:
+    def __init__(self, site: ConnectedSwitches, vlans: Collection[int]) -> None:
         self._site = site
         self._vlans = frozenset(vlans) or frozenset({DEFAULT_VLAN})
 
-    def add_to(self, switch: str, entry: _Entry) -> _Entry:
+    def entry(
+        self, switch: str, vlans: Collection[int] | None, ports: Collection[str], mtu: int | None
+    ) -> _Entry:
+        """Return a switch's complete definition. The arguments are those of ``SwitchTranscriber.entry``."""
+        return self._with_tree(switch, self._site.transcribers[switch].entry(vlans, ports, mtu))
+
+    def _with_tree(self, switch: str, entry: _Entry) -> _Entry:
         """Return a switch's definition with the settings that can delay one of its connected ports."""
-        named = {name: self._tree(switch, name) for name in self._site.peers[switch]}
+        named = {name: self._tree(switch, name) for name in self._site.connected[switch]}
         unnamed = self._unknown_port(switch)
         blocks_by_default = unnamed is not None and unnamed.blocks
         blocking = [tree for tree in (*named.values(), unnamed) if tree is not None and tree.blocks]
@@ -66,40 +75,39 @@ class TreeTranscriber:
             found["stp"] = self._switch_keys(switch, blocking, blocks_by_default=blocks_by_default)
         written = entry.get("ports")
         ports = dict(written) if isinstance(written, Mapping) else {}
-        source = self._site.switches[switch].ledger.source
         for name, tree in named.items():
             if isinstance(port := ports.get(name), Mapping):
                 # On a link between switches, only an explicit "on" exempts a port from the spanning tree.
                 is_explicit = tree.blocks != blocks_by_default or (bool(blocking) and not tree.runs)
+                source = self._site.transcribers[switch].source(name)
                 ports[name] = _with_portfast(dict(port), tree, source, is_explicit=is_explicit)
         return found | ({"ports": ports} if ports else {})
 
-    def loop_assumptions(self) -> Iterator[Assumption]:
-        """Yield an assumption if the links on which no switch runs a spanning tree form a loop."""
+    def unprotected_loop(self) -> list[DraftLink]:
+        """Return the links on which no switch runs a spanning tree, if they form a loop."""
         links = self._site.links
         silent = [link for link in links if not any(self._tree(*end).runs for end in link.ends)]
-        if forms_loop(silent):
-            reason = (
-                "the links between the switches form a loop, and a spanning tree is assumed to block it "
-                "although the configurations enable none"
-            )
-            yield self._site.assume(AssumptionCode.SWITCH_PORT, reason, silent[0].between[0])
+        return silent if forms_loop(silent) else []
 
     def _tree(self, switch: str, name: str) -> PortTree:
         port = self._site.index.group(switch, name) if name else Port(name="", mode="trunk", allowed="all")
-        return port_tree(self._site.devices[switch], port, member_vlans(port) & self._vlans)
+        return port_tree(self._site.index.devices[switch], port, member_vlans(port) & self._vlans)
 
     def _unknown_port(self, switch: str) -> PortTree | None:
         """Return the settings for a node whose port is unknown, which are those of the slowest access port.
 
         Return None if the draft names ports of the switch, and the cluster's VLAN has no access port.
         """
-        site, vlan = self._site, self._site.vlan or DEFAULT_VLAN
+        site, vlan = self._site, self._site.cluster_vlan or DEFAULT_VLAN
+        if not site.has_unnamed_ports:
+            return None
         ports = [port for port in site.index.ports(switch).values() if port.vlan == vlan and not port.is_down]
-        if not ports and not site.peers[switch]:
+        if not ports and not site.connected[switch]:
             ports = [Port(name="", mode="access", vlan=vlan)]
         return max(
-            (port_tree(site.devices[switch], port, (vlan,)) for port in ports), key=_slowness, default=None
+            (port_tree(site.index.devices[switch], port, (vlan,)) for port in ports),
+            key=_slowness,
+            default=None,
         )
 
     @cached_property
@@ -110,7 +118,7 @@ class TreeTranscriber:
 
     def _switch_keys(self, switch: str, trees: Sequence[PortTree], *, blocks_by_default: bool) -> _Entry:
         """Return the keys of ``stp``. A scenario has one set of timers, so the slowest port decides."""
-        source = self._site.switches[switch].ledger.source
+        source = self._site.configurations[switch].ledger.source
         slowest = max(trees, key=_slowness)
         keys = tree_keys(slowest) | ({"portfast": False} if blocks_by_default else {})
         lines: _Entry = {}

@@ -8,9 +8,10 @@ from functools import cached_property, lru_cache
 from ipaddress import ip_address
 
 from multicast_harness._internal.ingest.draft.nodes import node_name
+from multicast_harness._internal.ingest.draft.site_network.builder import SiteLayout
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
-from multicast_harness._internal.ingest.draft.site_network.wiring import Cable, Card, SwitchLink
+from multicast_harness._internal.ingest.draft.site_network.wiring import STAND_IN, Cable, Card, SwitchLink
 from multicast_harness._internal.ingest.node_firewalls import (
     FirewallFiles,
     NodeFirewall,
@@ -95,6 +96,23 @@ class SiteState:
             vlans=self.setting.vlans,
         )
         return Switching(layout, self.outage)
+
+    def layout(self) -> SiteLayout:
+        """Return the switches and their cables, regardless of which devices have power."""
+        uplinks = {}
+        for host in self.hosts.values():
+            for uplink in host.uplinks.values():
+                uplinks |= {Card(host.name, name): uplink for name in uplink.cards}
+        present = {STAND_IN, *self.switches}
+        peers = self.setting.mlag_peers
+        return SiteLayout(
+            switches=self.switches,
+            cables={card: cable for card, cable in self.cables.items() if cable.switch in present},
+            uplinks=uplinks,
+            links=[link for link in self.setting.links if link.switches <= present],
+            mlag_peers={name: peer for name, peer in peers.items() if {name, peer} <= present},
+            vlans=self.setting.vlans,
+        )
 
     def firewall(self, name: str) -> NodeFirewall | None:
         """Return the firewall of a host, or None if the input has no rules for it."""
