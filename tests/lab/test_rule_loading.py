@@ -1,5 +1,6 @@
 """``mcast check-change`` loads the planned rule sets with the installed nft and iptables."""
 
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -7,6 +8,9 @@ from multicast_harness import check_change
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.engine.netns.hosts import rule_loader
 from multicast_harness._internal.engine.netns.hosts.commands import find_tool
+from multicast_harness._internal.site.lab_rules import rewrite_for_lab
+
+from tests import logging_rules
 
 pytestmark = [
     pytest.mark.lab,
@@ -152,3 +156,25 @@ def test_missing_tool_is_an_assumption(tmp_path, monkeypatch):
 def test_no_lab_is_an_assumption(tmp_path):
     report = check(tmp_path, NFT % "", NFT % "udp dport 53 accept", lab=False)
     assert (report.status, lines_not_loaded(report)) == ("passed", [0])
+
+
+@pytest.mark.parametrize(
+    ("loader", "template", "rules"),
+    [
+        (("nft", "-f", "-"), NFT.replace("{\n", "{\n\tchain log-drop {\n\t}\n", 1), logging_rules.NFT),
+        (("iptables-restore",), IPTABLES.replace("\n", "\n:LOG_DROP - [0:0]\n", 1), logging_rules.IPTABLES),
+    ],
+    ids=["nft", "iptables"],
+)
+def test_rules_without_their_logging_are_accepted_by_the_real_tools(loader, template, rules):
+    rewritten = "\n".join(rewrite_for_lab(loader[0], rule) for rule in rules)
+
+    loaded = subprocess.run(
+        ("unshare", "--map-root-user", "--net", find_tool(loader[0]), *loader[1:]),
+        input=template % rewritten,
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+
+    assert (loaded.returncode, loaded.stderr) == (0, "")

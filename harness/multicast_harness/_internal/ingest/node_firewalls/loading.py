@@ -18,7 +18,7 @@ from multicast_harness._internal.ingest.configs.linux.compiled_rules import (
     CompiledFirewall,
 )
 from multicast_harness._internal.ingest.node_firewalls.files import NFT
-from multicast_harness._internal.site.firewall import Table
+from multicast_harness._internal.site.firewall import ListedRule, Table
 from multicast_harness._internal.site.lab_rules import rewrite_for_lab
 from multicast_harness._internal.site.linux_commands import LinuxCommand, check_command
 
@@ -26,6 +26,7 @@ _NFT = LinuxCommand(("nft", "-f", "-"))
 _IPSET = LinuxCommand(("ipset", "-exist", "restore"))
 _SET_NAME = re.compile(r"[\w.:-]{1,31}", re.ASCII)
 _MATCH_SET = re.compile(r"--match-set (\S+)")
+_STRING = re.compile(r'"[^"]*"')
 _TEMPORARY_SET = "mcast-new"
 _FAMILIES = {"iptables": "ip", "ip6tables": "ip6"}
 
@@ -75,6 +76,17 @@ def _rejection(program: str, lines: Iterable[str]) -> str:
     except ValueError as error:
         return str(error)
     return ""
+
+
+def _join_continued_lines(rules: Iterable[ListedRule]) -> list[ListedRule]:
+    """Join each line that ends with a backslash to the next, so that a statement is rewritten as a whole."""
+    joined: list[ListedRule] = []
+    for rule in rules:
+        if joined and joined[-1].text.endswith("\\") and "#" not in _STRING.sub("", joined[-1].text):
+            joined[-1] = replace(joined[-1], text=f"{joined[-1].text[:-1].rstrip()} {rule.text.lstrip()}")
+        else:
+            joined.append(rule)
+    return joined
 
 
 def lab_rules(
@@ -133,7 +145,7 @@ class _Writer:
         """Add a table from a file or a listing, without the rules that are unsafe or incomplete."""
         family, name = table.key
         lines = []
-        for rule in table.rules:
+        for rule in _join_continued_lines(table.rules):
             text = rewrite_for_lab(program, rule.text)
             if set(_MATCH_SET.findall(text)) - self._sets.keys():
                 self._omit(table.source, rule.line, "the members of its IP set are unknown")
