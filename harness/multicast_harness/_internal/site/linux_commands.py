@@ -13,6 +13,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 
+from multicast_harness._internal.site.ovs_commands import VSCTL, check_vsctl
+
 HANDLE = "HANDLE"
 """In an undo command, the placeholder for the handle that nft printed when it added a rule."""
 
@@ -126,10 +128,10 @@ def check_command(command: LinuxCommand) -> None:
         _check_ipset(arguments, command.input)
     elif xtables := _XTABLES.fullmatch(tool):
         _check_xtables(xtables, arguments, command.input)
-    elif tool not in {*_OBJECTS, "sysctl"}:
+    elif tool not in {*_OBJECTS, "sysctl", VSCTL}:
         raise ValueError(
             f'"{tool}" is not allowed; use ip, bridge, tc, sysctl, nft, iptables, ip6tables, ebtables, '
-            "arptables or ipset"
+            "arptables, ipset or ovs-vsctl"
         )
     elif command.input:
         raise ValueError(f"{tool} does not read input")
@@ -137,6 +139,8 @@ def check_command(command: LinuxCommand) -> None:
         raise ValueError(f'"{operator}" is not allowed because no shell runs the command')
     elif tool == "sysctl":
         _check_sysctl(arguments)
+    elif tool == VSCTL:
+        check_vsctl(arguments)
     else:
         _check_iproute(tool, arguments)
 

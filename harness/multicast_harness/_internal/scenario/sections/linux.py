@@ -29,7 +29,7 @@ class LinuxState(Strict):
     commands: tuple[_Command, ...] = Field(
         (),
         description="Commands that run in order, without a shell: ip, bridge, tc, sysctl, nft, iptables, "
-        "ip6tables, ebtables, arptables or ipset.",
+        "ip6tables, ebtables, arptables, ipset or ovs-vsctl.",
     )
     files: dict[str, _Verbatim] = Field(
         default_factory=dict,

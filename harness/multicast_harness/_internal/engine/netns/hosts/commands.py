@@ -11,7 +11,7 @@ import os
 import re
 import shutil
 import subprocess
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import groupby
 from pathlib import Path
@@ -20,6 +20,7 @@ from multicast_harness._internal.engine.netns.linux.tools import PATH
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.sockets.system_calls import memfd_create
 from multicast_harness._internal.site.linux_commands import LinuxCommand, sysctl_path
+from multicast_harness._internal.site.ovs_commands import VSCTL
 
 LIMIT_S = 10.0
 """The time limit, in seconds, for one process. A command normally takes a few milliseconds."""
@@ -37,19 +38,26 @@ class CommandResult:
     error: str = ""
 
 
+RunVsctl = Callable[[LinuxCommand], CommandResult]
+"""A function that runs an ``ovs-vsctl`` command against the daemons of one host."""
+
+
 def find_tool(tool: str) -> str | None:
     """Return the path of a tool, or None if it is not installed."""
     return shutil.which(tool, path=PATH)
 
 
-def run_commands(commands: Sequence[LinuxCommand]) -> list[CommandResult]:
-    """Run all commands, even if some fail, and return their results. Raises LabError after a timeout."""
+def run_commands(commands: Sequence[LinuxCommand], run_vsctl: RunVsctl | None = None) -> list[CommandResult]:
+    """Run all commands, even if some fail, and return their results. Raises LabError after a timeout.
+
+    Without ``run_vsctl``, ``ovs-vsctl`` commands fail, because they would reach the system's own daemons.
+    """
     results: list[CommandResult] = []
     for prefix, group in groupby(commands, key=_batch_prefix):
         if prefix:
             results += _run_batch(prefix, [command.argv[len(prefix) :] for command in group])
         else:
-            results += map(_run_single, group)
+            results += (_run_single(command, run_vsctl) for command in group)
     return results
 
 
@@ -85,9 +93,18 @@ def _run_batch(prefix: tuple[str, ...], lines: Sequence[tuple[str, ...]]) -> Ite
         lines = lines[done + 1 :]
 
 
-def _run_single(command: LinuxCommand) -> CommandResult:
+def _run_single(command: LinuxCommand, run_vsctl: RunVsctl | None) -> CommandResult:
     if command.argv[0] == "sysctl":
         return _write_sysctls(command.argv[1:])
+    if command.argv[0] != VSCTL:
+        return run_program(command)
+    if run_vsctl is None:
+        return CommandResult(error="this host has no Open vSwitch")
+    return run_vsctl(command)
+
+
+def run_program(command: LinuxCommand) -> CommandResult:
+    """Run one tool in a separate process. Raises LabError after a timeout."""
     done = _execute(command)
     error = (done.stderr.strip() or f"exit status {done.returncode}") if done.returncode else ""
     return CommandResult(output=done.stdout, error=error)

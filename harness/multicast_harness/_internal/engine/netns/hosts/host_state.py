@@ -7,14 +7,24 @@ import re
 import socket
 import time
 from collections.abc import Sequence
+from functools import partial
 
-from multicast_harness._internal.engine.netns.hosts.commands import find_tool, run_commands
+from multicast_harness._internal.engine.netns.hosts.commands import (
+    CommandResult,
+    RunVsctl,
+    find_tool,
+    run_commands,
+)
+from multicast_harness._internal.engine.netns.hosts.host_vswitch import HostVswitch, disable_checksum_offload
 from multicast_harness._internal.engine.netns.links.fabric import Fabric
 from multicast_harness._internal.engine.netns.linux.interfaces import find_address, is_up
 from multicast_harness._internal.engine.netns.linux.namespaces import inside
+from multicast_harness._internal.engine.netns.switches import vswitchd
 from multicast_harness._internal.errors import HostError, RuleRejectedError
 from multicast_harness._internal.plan.types.devices import HostCommand
 from multicast_harness._internal.plan.types.model import Plan, PlanHost
+from multicast_harness._internal.site.linux_commands import LinuxCommand
+from multicast_harness._internal.site.ovs_commands import VSCTL
 
 _PACKAGES = {"ip": "iproute2", "bridge": "iproute2", "tc": "iproute2", "nft": "nftables", "ipset": "ipset"}
 """The Debian package of each tool. The remaining tools are part of iptables."""
@@ -42,26 +52,31 @@ def check_tools(plan: Plan) -> None:
     for name, commands in (*hosts, *((action.target, action.commands) for action in plan.actions)):
         for command in commands:
             users.setdefault(command.argv[0], f"the commands of {name}")
+    if VSCTL in users and (find_tool(VSCTL) is None or vswitchd.missing()):
+        tool, package = vswitchd.missing() or (VSCTL, vswitchd.TOOLS["ovs-vswitchd"])
+        raise HostError(
+            f"{users[VSCTL]} require Open vSwitch, but {tool} is not installed", f"apt-get install {package}"
+        )
     for tool, user in users.items():
         if tool != "sysctl" and find_tool(tool) is None:
             package = _PACKAGES.get(tool, "iptables")
             raise HostError(f"{user} require {tool}, which is not installed", f"apt-get install {package}")
 
 
-def set_up(host: PlanHost) -> None:
+def set_up(host: PlanHost, run_vsctl: RunVsctl | None = None) -> None:
     """Run a host's commands, and then load its firewall, in the current thread's network namespace.
 
     Raises RuleRejectedError if a command fails.
     """
     if host.commands or not host.managed:
-        apply_commands(host.name, (_LOOPBACK_UP, *host.commands))
+        apply_commands(host.name, (_LOOPBACK_UP, *host.commands), run_vsctl)
     rules = [HostCommand((rule.tool, *rule.arguments), rule.text) for rule in host.firewall]
     apply_commands(f"firewall of {host.name}", rules)
 
 
-def apply_commands(subject: str, commands: Sequence[HostCommand]) -> None:
+def apply_commands(subject: str, commands: Sequence[HostCommand], run_vsctl: RunVsctl | None = None) -> None:
     """Run commands in the current thread's network namespace. Raises RuleRejectedError if one fails."""
-    for command, result in zip(commands, run_commands(commands), strict=True):
+    for command, result in zip(commands, run_commands(commands, run_vsctl), strict=True):
         if not result.error:
             continue
         message = " / ".join(line.strip() for line in result.error.splitlines() if line.strip())
@@ -81,6 +96,17 @@ class HostStates:
         self._history = {
             host.name: list(host.commands) for host in plan.hosts if host.has_linux_state and not host.node
         }
+        self._vswitches: dict[str, HostVswitch] = {}
+
+    @property
+    def processes(self) -> list[int]:
+        """The process IDs of the hosts' Open vSwitch daemons."""
+        return [process for vswitch in self._vswitches.values() for process in vswitch.daemons.processes]
+
+    def close(self) -> None:
+        """Kill the hosts' Open vSwitch daemons."""
+        while self._vswitches:
+            self._vswitches.popitem()[1].daemons.close()
 
     def has_commands(self, host: PlanHost) -> bool:
         """Return whether the state of an interface can differ from the plan."""
@@ -95,7 +121,7 @@ class HostStates:
         for host in self._plan.hosts:
             if not host.node and (host.firewall or host.has_linux_state):
                 with inside(self._fabric.host_fd(host.name)):
-                    set_up(host)
+                    set_up(host, partial(self._run_vsctl, host.name))
                     self._check_adapters(host.name)
         # A missing carrier can be the fault that the scenario describes, so the timeout is not an error.
         waiting = [host for host in self._plan.hosts if host.has_linux_state and host.up]
@@ -115,16 +141,21 @@ class HostStates:
                 initial += action.commands
         if name in self._history:
             self._history[name] = [*host.commands, *initial]
+        if name in self._vswitches:
+            self._vswitches.pop(name).daemons.close()
+        run_vsctl = partial(self._run_vsctl, name)
         with inside(self._fabric.host_fd(name)):
-            set_up(host)
-            apply_commands(name, (_LOOPBACK_UP, *initial) if initial else ())
+            if self._vswitches:
+                disable_checksum_offload()
+            set_up(host, run_vsctl)
+            apply_commands(name, (_LOOPBACK_UP, *initial) if initial else (), run_vsctl)
 
     def change(self, name: str, commands: Sequence[HostCommand]) -> None:
         """Run the commands of a timeline step. Raises RuleRejectedError."""
         first = () if name in self._history else (_LOOPBACK_UP,)
         self._history.setdefault(name, []).extend(commands)
         with inside(self._fabric.host_fd(name)):
-            apply_commands(name, (*first, *commands))
+            apply_commands(name, (*first, *commands), partial(self._run_vsctl, name))
             self._check_adapters(name)
 
     def is_up(self, host: PlanHost) -> bool:
@@ -144,6 +175,17 @@ class HostStates:
                 repeated.append(command)
         with inside(self._fabric.host_fd(host.name)):
             run_commands(repeated)
+
+    def _run_vsctl(self, name: str, command: LinuxCommand) -> CommandResult:
+        """Run an ``ovs-vsctl`` command on a host. The first such command starts the host's daemons."""
+        if not self._vswitches:
+            for host in self._plan.hosts:  # Any host may send frames that the daemon forwards.
+                with inside(self._fabric.host_fd(host.name)):
+                    disable_checksum_offload()
+        if name not in self._vswitches:
+            self._vswitches[name] = HostVswitch(name, self._fabric.host_fd(name))
+            self._vswitches[name].start()
+        return self._vswitches[name].run(command)
 
     def _is_starting(self, host: PlanHost) -> bool:
         is_blocked = bool(self._plan.native_trees)  # a port that gains its carrier listens and learns first

@@ -200,7 +200,8 @@ class Devices:
     def programs(self) -> tuple[int, ...]:
         """Return the process IDs of the lab's switch daemons."""
         drivers = (driver for driver in self._switches.values() if isinstance(driver, OpenVSwitch))
-        return tuple(process for driver in drivers for process in driver.vswitchd.processes)
+        switches = (process for driver in drivers for process in driver.vswitchd.processes)
+        return (*switches, *self._state.processes)
 
     def start(self, names: frozenset[str] | None = None) -> None:
         """Start the given switches, and the initially enabled queriers on the hosts attached to those
@@ -233,6 +234,7 @@ class Devices:
     def close(self) -> None:
         """Remove all of the lab's devices in reverse order of creation."""
         self._helpers.close()
+        self._state.close()
         self._live_ports.close()
         self._trees.close()
         for switch in self._switches.values():

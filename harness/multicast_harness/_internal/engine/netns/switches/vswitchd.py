@@ -1,4 +1,4 @@
-"""Manage a private ovsdb-server and ovs-vswitchd in the namespace of one Open vSwitch.
+"""Manage a private ovsdb-server and ovs-vswitchd in the namespace of one Open vSwitch or Linux host.
 
 Each switch has its own pair of daemons, so that the ports keep their names and, as for other switch types,
 one namespace represents one switch. The userspace datapath has the type ``dummy``, which differs from
@@ -7,8 +7,8 @@ namespace. The dummy datapath also allows advancing the daemon's clock (``time/w
 ageing, including timers that Open vSwitch has no setting for.
 
 Nothing outlives the parent process. The kernel kills the daemons when the parent exits (PR_SET_PDEATHSIG).
-The daemons' files are in an anonymous directory, and are removed as soon as all connections are established.
-This module contains no multicast logic.
+The daemons' files are in an anonymous directory. A switch removes them as soon as all connections are
+established. This module contains no multicast logic.
 """
 
 from __future__ import annotations
@@ -90,14 +90,13 @@ class BridgeSettings:
     """The spanning tree protocol that the bridge runs: stp, rstp, or none if it is empty."""
 
 
-class Vswitchd:
-    """One Open vSwitch instance with one bridge. Start it with ``bring_up`` and stop it with ``close``."""
+class Daemons:
+    """An ovsdb-server and an ovs-vswitchd in one namespace. Stop them with ``close``."""
 
-    def __init__(self, name: str, namespace: int, ports: Sequence[tuple[str, int]]) -> None:
-        """Prepare the switch without starting it. ``ports`` contains (name, OpenFlow number) pairs."""
+    def __init__(self, name: str, namespace: int) -> None:
+        """Prepare the daemons without starting them."""
         self.name = name
         self._namespace = namespace
-        self._ports = tuple(ports)
         self._stack = ExitStack()
         self._folder = Path()
         self._remove: Callable[[], None] = _nothing
@@ -107,19 +106,6 @@ class Vswitchd:
         self._database: JsonRpc | None = None
         self._control: JsonRpc | None = None
         self._configured = 0
-
-    @property
-    def ready(self) -> bool:
-        """Whether the switch has been brought up."""
-        return self._control is not None
-
-    @property
-    def control(self) -> JsonRpc:
-        """The control connection that ovs-appctl would use. Raises LabError until the switch is ready."""
-        if self._control is None:
-            msg = f"{self.name}: ovs-vswitchd has not been started"
-            raise LabError(msg)
-        return self._control
 
     def launch_database(self) -> None:
         """Start ovsdb-server on an empty database."""
@@ -147,43 +133,28 @@ class Vswitchd:
             "ovsdb-server", f"{here}/conf.db", f"--remote=punix:{here}/db.sock", f"--unixctl={here}/db.ctl"
         )
 
-    def launch_switch(self, settings: BridgeSettings) -> None:
-        """Start ovs-vswitchd, and add the bridge and its ports to the database."""
-        self._database = self._connect("db.sock", "ovsdb-server")
-        here, datapath = self._folder, ("--enable-dummy", "--disable-system")
-        self._launch("ovs-vswitchd", f"unix:{here}/db.sock", f"--unixctl={here}/vs.ctl", *datapath)
-        self._transact(*self._new_bridge(settings))
-
-    def await_ready(self) -> None:
-        """Wait until ovs-vswitchd has applied its configuration and added every port to its datapath.
-
-        On failure, raise a LabError that contains the condition that was not met and the daemons' error
-        output.
-        """
-        self._control = self._connect("vs.ctl", "ovs-vswitchd")
-        self._await_configured()
-        shown = str(self.control.call("dpif/show", limit_s=LIMIT_S))
-        absent = [name for name, _ in self._ports if f" {name} " not in shown]
-        if absent:
-            msg = f"{self.name}: ovs-vswitchd failed to add port {absent[0]}: {self._last_errors()}"
-            raise HostRefusedError(msg, VERSION_HINT)
-        self._remove_files()
-
-    def configure(self, settings: BridgeSettings) -> None:
-        """Change the bridge and port settings and wait until they take effect. Raises LabError."""
-        ports = (
-            _update("Port", name, {"other_config": _map(values)}) for name, values in settings.ports.items()
-        )
-        self._transact(_update("Bridge", BRIDGE, _bridge_row(settings)), *ports)
+    def launch_without_bridges(self, other_config: Mapping[str, str]) -> None:
+        """Start ovs-vswitchd with some global settings. Its files remain, so that ovs-vsctl can connect."""
+        self._launch_vswitchd()
+        self._transact(_insert(_DATABASE, "root", {"other_config": _map(other_config)}))
         self._await_configured()
 
-    def port_statuses(self, column: str) -> dict[str, dict[str, str]]:
-        """Return a status column of every port, such as ``rstp_status``. Raises LabError."""
-        if self._database is None:
-            raise LabError(f"{self.name}: ovsdb-server has not been started")
-        select: Row = {"op": "select", "table": "Port", "where": [], "columns": ["name", column]}
-        (answer,) = self._database.call("transact", _DATABASE, select, limit_s=LIMIT_S)
-        return {row["name"]: dict(row[column][1]) for row in answer["rows"]}
+    @property
+    def database_address(self) -> str:
+        """The address at which a client connects to ovsdb-server."""
+        return f"unix:{self._folder}/db.sock"
+
+    def bridge_names(self) -> set[str]:
+        """Return the names of all bridges. Raises LabError."""
+        return {row["name"] for row in self._select("Bridge", "name")}
+
+    def interface_errors(self) -> dict[str, str]:
+        """Return the error message of each interface, which is empty if it works. Raises LabError."""
+        errors = {}
+        for row in self._select("Interface", "name", "error"):
+            # OVSDB represents a missing value as an empty set.
+            errors[row["name"]] = row["error"] if isinstance(row["error"], str) else ""
+        return errors
 
     def close(self) -> None:
         """Kill the daemons and remove any remaining files."""
@@ -198,6 +169,11 @@ class Vswitchd:
     def processes(self) -> tuple[int, ...]:
         """The process IDs of the daemons."""
         return tuple(process.pid for process in self._daemons)
+
+    def _launch_vswitchd(self) -> None:
+        self._database = self._connect("db.sock", "ovsdb-server")
+        datapath = ("--enable-dummy", "--disable-system")
+        self._launch("ovs-vswitchd", self.database_address, f"--unixctl={self._folder}/vs.ctl", *datapath)
 
     def _launch(self, program: str, *arguments: str) -> None:
         with inside(self._namespace):
@@ -242,29 +218,12 @@ class Vswitchd:
 
     # --- database -----------------------------------------------------------------------------------------
 
-    def _new_bridge(self, settings: BridgeSettings) -> tuple[Row, ...]:
-        operations: list[Row] = []
-        for name, number in ((BRIDGE, 0), *self._ports):
-            interface: Row = {"name": name, "type": "" if number else "internal"}
-            if number:
-                interface["ofport_request"] = number
-            port: Row = {
-                "name": name,
-                "interfaces": ["named-uuid", f"i_{number}"],
-                "other_config": _map(settings.ports.get(name, {})),
-            }
-            operations += [
-                _insert("Interface", f"i_{number}", interface),
-                _insert("Port", f"p_{number}", port),
-            ]
-        ports = [["named-uuid", f"p_{number}"] for number in (0, *(number for _, number in self._ports))]
-        bridge: Row = {"name": BRIDGE, "datapath_type": "dummy", "ports": ["set", ports]}
-        root: Row = {"bridges": ["named-uuid", "bridge"]}
-        return (
-            *operations,
-            _insert("Bridge", "bridge", bridge | _bridge_row(settings)),
-            _insert("Open_vSwitch", "root", root),
-        )
+    def _select(self, table: str, *columns: str) -> list[dict[str, Any]]:
+        if self._database is None:
+            raise LabError(f"{self.name}: ovsdb-server has not been started")
+        select: Row = {"op": "select", "table": table, "where": [], "columns": list(columns)}
+        (answer,) = self._database.call("transact", _DATABASE, select, limit_s=LIMIT_S)
+        return list(answer["rows"])
 
     def _transact(self, *operations: Row) -> None:
         """Execute operations atomically and increment the configuration sequence number."""
@@ -306,6 +265,84 @@ class Vswitchd:
                 "configuration; "
             )
             raise LabError(msg + self._last_errors())
+
+
+class Vswitchd(Daemons):
+    """One Open vSwitch instance with one bridge. Start it with ``bring_up`` and stop it with ``close``."""
+
+    def __init__(self, name: str, namespace: int, ports: Sequence[tuple[str, int]]) -> None:
+        """Prepare the switch without starting it. ``ports`` contains (name, OpenFlow number) pairs."""
+        super().__init__(name, namespace)
+        self._ports = tuple(ports)
+
+    @property
+    def ready(self) -> bool:
+        """Whether the switch has been brought up."""
+        return self._control is not None
+
+    @property
+    def control(self) -> JsonRpc:
+        """The control connection that ovs-appctl would use. Raises LabError until the switch is ready."""
+        if self._control is None:
+            msg = f"{self.name}: ovs-vswitchd has not been started"
+            raise LabError(msg)
+        return self._control
+
+    def launch_switch(self, settings: BridgeSettings) -> None:
+        """Start ovs-vswitchd, and add the bridge and its ports to the database."""
+        self._launch_vswitchd()
+        self._transact(*self._new_bridge(settings))
+
+    def await_ready(self) -> None:
+        """Wait until ovs-vswitchd has applied its configuration and added every port to its datapath.
+
+        On failure, raise a LabError that contains the condition that was not met and the daemons' error
+        output.
+        """
+        self._control = self._connect("vs.ctl", "ovs-vswitchd")
+        self._await_configured()
+        shown = str(self.control.call("dpif/show", limit_s=LIMIT_S))
+        absent = [name for name, _ in self._ports if f" {name} " not in shown]
+        if absent:
+            msg = f"{self.name}: ovs-vswitchd failed to add port {absent[0]}: {self._last_errors()}"
+            raise HostRefusedError(msg, VERSION_HINT)
+        self._remove_files()
+
+    def configure(self, settings: BridgeSettings) -> None:
+        """Change the bridge and port settings and wait until they take effect. Raises LabError."""
+        ports = (
+            _update("Port", name, {"other_config": _map(values)}) for name, values in settings.ports.items()
+        )
+        self._transact(_update("Bridge", BRIDGE, _bridge_row(settings)), *ports)
+        self._await_configured()
+
+    def port_statuses(self, column: str) -> dict[str, dict[str, str]]:
+        """Return a status column of every port, such as ``rstp_status``. Raises LabError."""
+        return {row["name"]: dict(row[column][1]) for row in self._select("Port", "name", column)}
+
+    def _new_bridge(self, settings: BridgeSettings) -> tuple[Row, ...]:
+        operations: list[Row] = []
+        for name, number in ((BRIDGE, 0), *self._ports):
+            interface: Row = {"name": name, "type": "" if number else "internal"}
+            if number:
+                interface["ofport_request"] = number
+            port: Row = {
+                "name": name,
+                "interfaces": ["named-uuid", f"i_{number}"],
+                "other_config": _map(settings.ports.get(name, {})),
+            }
+            operations += [
+                _insert("Interface", f"i_{number}", interface),
+                _insert("Port", f"p_{number}", port),
+            ]
+        ports = [["named-uuid", f"p_{number}"] for number in (0, *(number for _, number in self._ports))]
+        bridge: Row = {"name": BRIDGE, "datapath_type": "dummy", "ports": ["set", ports]}
+        root: Row = {"bridges": ["named-uuid", "bridge"]}
+        return (
+            *operations,
+            _insert("Bridge", "bridge", bridge | _bridge_row(settings)),
+            _insert("Open_vSwitch", "root", root),
+        )
 
 
 def _nothing() -> None:
