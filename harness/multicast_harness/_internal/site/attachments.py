@@ -72,8 +72,11 @@ class FrameTracer:
         interface = self.interfaces[name]
         if interface.master in self._device.lags:
             return self.interfaces[interface.master].mtu or STANDARD_MTU
-        if interface.mtu or interface.kind not in {"vlan", "bridge"} or name in above:
+        if interface.mtu or interface.kind not in {"vlan", "bridge", OVS_INTERNAL} or name in above:
             return interface.mtu or STANDARD_MTU
+        if interface.kind == OVS_INTERNAL:
+            # Open vSwitch gives an internal port the smallest MTU of the bridge's other ports.
+            interface = self.interfaces.get(interface.master, interface)
         lower = (self.mtu(found.name, (*above, name)) for found in self._network.lower(interface))
         return min(lower, default=STANDARD_MTU)
 
@@ -145,7 +148,8 @@ class FrameTracer:
             native, allowed = self._vlans(bridge, port.name)
             sent = tags
             if bridge.vlan_aware:
-                sent = tags[1:] if vlan == native or not vlan else (vlan, *tags[1:])
+                tags_native = bridge.port_options.get(port.name, {}).get("vlan_mode") == "native-tagged"
+                sent = tags[1:] if (vlan == native and not tags_native) or not vlan else (vlan, *tags[1:])
             is_carried = not bridge.vlan_aware or _carries(native, allowed, vlan)
             is_diverted = bool(sent) and (port.name, sent[0]) in self._diverted
             if port.name != ingress and is_carried and not is_diverted:
@@ -170,7 +174,8 @@ class FrameTracer:
         if port.mode != "trunk":
             return default, _ALL_VLANS if is_ovs or not name else ""
         is_unrestricted = is_ovs and port.allowed == str(port.native)
-        return port.native or (0 if is_ovs else None), _ALL_VLANS if is_unrestricted else port.allowed
+        allowed = _ALL_VLANS if is_unrestricted else port.allowed
+        return port.native or (0 if is_ovs and _carries(None, allowed, 0) else None), allowed
 
 
 def _carries(untagged: int | None, allowed: str, vlan: int | None) -> bool:

@@ -107,6 +107,7 @@ class HostInterface:
     vlan_filtering: bool | None = None
     addresses: tuple[str, ...] | None = None
     underlay: str = field(default="", repr=False)
+    is_ovs_bond: bool = field(default=False, repr=False)
     options: Mapping[str, str] = field(default_factory=dict, repr=False, hash=False)
     port_options: Mapping[str, str] = field(default_factory=dict, repr=False, hash=False)
 

@@ -9,13 +9,17 @@ from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
 from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
+from multicast_harness._internal.ingest.draft.site_network.meshes import find_direct_cables
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.corosync_keys import ChangeEffect, Trait, has_trait
 from multicast_harness._internal.text import abbreviate
-from multicast_harness._internal.workflows.rehearsal.host_links import host_table, unsupported_interfaces
+from multicast_harness._internal.workflows.rehearsal.host_coverage import (
+    applied_changes,
+    runs_ignored_tree,
+    unsupported_interfaces,
+)
 from multicast_harness._internal.workflows.rollout.cluster_check import change_effect
 from multicast_harness._internal.workflows.rollout.gate import Result
-from multicast_harness._internal.workflows.rollout.hosts.cluster_lines import is_snooping_change
 from multicast_harness._internal.workflows.rollout.line_diff import Change, Unverified, changed_settings
 from multicast_harness._internal.workflows.rollout.needs.catalogue import list_needs
 from multicast_harness._internal.workflows.rollout.needs.state import SiteState, link_addresses
@@ -80,16 +84,16 @@ def _host_lines(sites: Sequence[Site], old: SiteState, new: SiteState) -> Iterat
             or before.configuration is after.configuration
         ):
             continue
-        built = {interface for host in (before, after) for interface in host_table(host, ()).links}
-        runs_stp = any(bridge.settings.get("stp") for bridge in after.device.bridges.values())
-        changes = [] if runs_stp else list(changed_settings(before.configuration, after.configuration))
-        moved = _moved_with_addresses(changes, before, after)
-        for change in changes:
-            setting, member = change.setting, members.get(change.setting.file)
-            is_built = setting.is_used and not built.isdisjoint(setting.subjects)
-            if (is_built and not is_snooping_change(change)) or change in moved:
-                number = setting.line.number
-                yield member.locate(number) if isinstance(member, NetworkFiles) else (setting.file, number)
+        if runs_ignored_tree(after):
+            continue
+        changes = changed_settings(before.configuration, after.configuration)
+        for change in (
+            *applied_changes(changes, before, after),
+            *_moved_with_addresses(changes, before, after),
+        ):
+            file, number = change.setting.file, change.setting.line.number
+            member = members.get(file)
+            yield member.locate(number) if isinstance(member, NetworkFiles) else (file, number)
 
 
 def _moved_with_addresses(changes: Sequence[Change], before: Host, after: Host) -> list[Change]:
@@ -105,12 +109,12 @@ def _moved_with_addresses(changes: Sequence[Change], before: Host, after: Host) 
 
 
 def _participants(states: Sequence[SiteState]) -> set[str]:
-    """Return the nodes, and the other hosts that any need uses."""
+    """Return the nodes, the routers, the queriers, and the other hosts that any need uses."""
     names = set(states[0].setting.nodes)
     for state in states:
         for need in list_needs(state):
             names.update(name for each in need.connections for name in (each.sender, each.receiver))
-        names.update(name for name, host in state.hosts.items() if host.is_router)
+        names.update(name for name, host in state.hosts.items() if host.is_router or host.querier_bridges)
     return names
 
 
@@ -126,10 +130,11 @@ def _cluster_lines(sites: Sequence[Site]) -> Iterator[_Place]:
 
 def obstacles(states: Sequence[SiteState], source: str) -> Iterator[Unverified]:
     """Yield the reasons why no replica can be built. ``source`` is the name of corosync.conf."""
+    direct_cables = find_direct_cables([(state.hosts, state.cables) for state in states])
     for state in states:
         for host in state.hosts.values():
             file = host.configuration.ledger.source if host.configuration else source
-            for reason in unsupported_interfaces(host):
+            for reason in unsupported_interfaces(host, direct_cables):
                 yield Unverified(file=file, reason=f"the replica cannot be built, because {reason}")
         for node, config in state.running.items():
             if None in link_addresses(config, node).values():

@@ -1,107 +1,230 @@
-"""Translate the configuration of a host into the interfaces and routes of its replica."""
+"""Translate the configuration of a host into the interfaces, bridges and routes of its replica."""
 
 from __future__ import annotations
 
+import zlib
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.ingest.draft.bonds import kernel_mode
-from multicast_harness._internal.ingest.draft.site_network.hosts import Host
+from multicast_harness._internal.ingest.draft.site_network.hosts import Exit, Host
 from multicast_harness._internal.site.attachments import OVS
-from multicast_harness._internal.site.devices import Port
-from multicast_harness._internal.site.hosts import HostInterface
-from multicast_harness._internal.workflows.rehearsal.links import Link, LinkTable
-
-_SUPPORTED = frozenset({"", "veth", "bond", "bridge", "vlan"})
-"""The kinds of interfaces that a replica builds. A container's veth interface becomes a card."""
+from multicast_harness._internal.site.devices import Bridge, Port, Settings, State
+from multicast_harness._internal.site.hosts import OVS_INTERNAL
+from multicast_harness._internal.workflows.rehearsal import host_options
+from multicast_harness._internal.workflows.rehearsal.host_options import translate
+from multicast_harness._internal.workflows.rehearsal.links import VETH_PEER, Link, LinkTable
+from multicast_harness._internal.workflows.rehearsal.vswitch_table import Columns, VswitchPort, VswitchTable
 
 
 def host_table(host: Host, vlans: Collection[int]) -> LinkTable:
-    """Return the interfaces that lead from an address to a card. Bridges carry only the given VLANs."""
-    links: dict[str, Link] = {}
-    for ways in host.exits.values():
-        for way in ways[:1]:
-            is_bond = way.uplink.cards != (way.uplink.name,)
-            for card in way.uplink.cards if is_bond else ():
-                links[card] = Link(master=way.uplink.name)
-            for name in reversed(way.layers):
-                links.setdefault(name, _link(host, host.tracer.interfaces[name], vlans))
-    for name, found in host.tracer.interfaces.items():
-        # A VLAN interface on a bridge port takes its frames away from the bridge.
-        if found.kind == "vlan" and found.parent in links and name not in host.down:
-            links.setdefault(name, _link(host, found, vlans))
-    for name, link in links.items():
-        if link.kind == "vlan":
-            links[name] = replace(link, mtu=min(link.mtu or 0, links[link.parent].mtu or 0))
-        if (master := next(iter(host.tracer.masters(name)), "")) in links.keys() & host.device.bridges.keys():
-            links[name] = _as_bridge_port(host, master, name, replace(links[name], master=master), vlans)
-    routes = [
-        (
-            str(route.destination),
-            *(("via", str(route.gateway)) if route.gateway else ()),
-            "dev",
-            route.interface,
-            "metric",
-            str(route.metric),
+    """Return the interfaces that lead from an address or a querier to a card.
+
+    Linux bridges carry only the given VLANs.
+    """
+    return _TableBuilder(host, vlans).build()
+
+
+def interface_settings(host: Host, name: str) -> Settings:
+    """Return the stored settings of an interface, without those that it has as a bridge port."""
+    device = host.device
+    settings: Settings = {}
+    for table in (device.ports, device.lags, device.routed, device.bridges):
+        if name in table:
+            settings |= table[name].settings
+    return settings
+
+
+class _TableBuilder:
+    def __init__(self, host: Host, vlans: Collection[int]) -> None:
+        self._host, self._device, self._vlans = host, host.device, vlans
+        self._interfaces = host.tracer.interfaces
+        self._links: dict[str, Link] = {}
+        self._ovs_bridges: dict[str, Bridge] = {}
+        self._ovs_bonds: dict[str, tuple[str, ...]] = {}
+        """The cards of each Open vSwitch bond."""
+
+    def build(self) -> LinkTable:
+        for paths in self._host.exits.values():
+            for path in paths:
+                self._add_path(path)
+        for name in self._host.exits:
+            # The daemon decides whether an internal port reaches an uplink, so all of them are built.
+            interface = self._interfaces[name]
+            if name in self._ovs_bridges or interface.master in self._ovs_bridges:
+                self._add(name)
+        for name, interface in self._interfaces.items():
+            # A VLAN interface on a bridge port takes its frames away from the bridge.
+            if interface.kind == "vlan" and interface.parent in self._links and name not in self._host.down:
+                self._add(name)
+        for name in self._links.keys() & self._interfaces.keys():
+            self._attach(name)
+        return LinkTable(
+            links=self._links, routes=tuple(dict.fromkeys(self._routes())), vswitch=self._vswitch()
         )
-        for route in host.routes
-        if route.interface in links
-    ]
-    return LinkTable(links=links, routes=tuple(dict.fromkeys(routes)))
+
+    def _add_path(self, path: Exit) -> None:
+        uplink = path.uplink
+        if self._interfaces[uplink.name].is_ovs_bond:
+            self._ovs_bonds[uplink.name] = tuple(sorted(uplink.cards))
+            for card in uplink.cards:
+                self._links[card] = Link(mtu=self._host.tracer.mtu(card))
+        elif uplink.cards != (uplink.name,):
+            for card in uplink.cards:
+                self._links[card] = Link(master=uplink.name)
+        for name in path.layers:
+            if name in self._device.bridges and self._device.bridges[name].kind == OVS:
+                self._ovs_bridges[name] = self._device.bridges[name]
+        for name in reversed(self._host.devices_on(path.layers)):
+            if name not in self._ovs_bonds:
+                self._add(name)
+
+    def _add(self, name: str) -> None:
+        """Add a kernel interface. Other kinds of interface, such as a container's veth, become cards."""
+        if name in self._links:
+            return
+        interface = self._interfaces[name]
+        link = Link(
+            mtu=self._host.tracer.mtu(name),
+            addresses=tuple(str(own.value) for own in self._host.addresses if own.interface == name),
+            flags=translate(interface_settings(self._host, name), host_options.FLAGS),
+        )
+        if interface.kind == "vlan":
+            mtu = min(link.mtu or 0, self._links[interface.parent].mtu or 0)
+            identity = ("id", str(interface.vlan))
+            link = replace(link, kind="vlan", parent=interface.parent, identity=identity, mtu=mtu)
+        elif interface.kind == OVS_INTERNAL or name in self._ovs_bridges:
+            # The userspace datapath has no internal ports, so a veth pair takes the place of each.
+            self._links[_peer_name(name)] = Link(kind=VETH_PEER, mtu=link.mtu)
+            link = replace(link, kind="veth", identity=("peer", "name", _peer_name(name)))
+        elif name in self._device.bridges:
+            link = self._as_bridge(link, self._device.bridges[name])
+        elif name in self._device.lags and self._device.lags[name].members:
+            link = _as_bond(link, self._device.lags[name])
+        self._links[name] = link
+
+    def _routes(self) -> Iterator[tuple[str, ...]]:
+        for route in self._host.routes:
+            if route.interface in self._links:
+                gateway = ("via", str(route.gateway)) if route.gateway else ()
+                yield str(route.destination), *gateway, "dev", route.interface, "metric", str(route.metric)
+
+    # --- Linux bridges --------------------------------------------------------------------------------------
+
+    def _as_bridge(self, link: Link, bridge: Bridge) -> Link:
+        settings = dict(bridge.settings)
+        if bridge.snooping.is_on is False:
+            settings["snooping"] = False
+        if bridge.querier.is_on:
+            settings["querier"] = True
+        options = translate(settings, host_options.BRIDGE)
+        if bridge.vlan_aware:
+            options["vlan_filtering"] = "1"
+        else:
+            options.pop("mcast_vlan_snooping", None)  # The kernel rejects it without VLAN filtering.
+        link = replace(link, kind="bridge", identity=("vlan_default_pvid", "0"), options=options)
+        return self._with_vlans(link, bridge, bridge.name)
+
+    def _attach(self, name: str) -> None:
+        """Make an interface a port of its Linux bridge, if that bridge is built."""
+        bridge = self._device.bridges.get(next(iter(self._host.tracer.masters(name)), ""))
+        if bridge is None or bridge.name not in self._links:
+            return
+        options = translate(bridge.port_options.get(name, {}), host_options.BRIDGE_PORT)
+        link = replace(self._links[name], master=bridge.name, port_options=options)
+        link = self._with_vlans(link, bridge, name)
+        groups = []
+        for entry in self._device.static_groups:
+            # The kernel rejects a static group if the bridge does not snoop, or if the port lacks the VLAN.
+            is_accepted = bridge.snooping.is_on is not False and entry.vlan in {None, *link.vlans}
+            if name in entry.ports and is_accepted:
+                groups.append((entry.group, entry.vlan))
+        self._links[name] = replace(link, groups=tuple(groups))
+        master = self._links[bridge.name]
+        vlan_options = {vlan: self._vlan_options(vlan) for vlan in link.vlans}
+        self._links[bridge.name] = replace(master, vlan_options={**master.vlan_options, **vlan_options})
+
+    def _with_vlans(self, link: Link, bridge: Bridge, name: str) -> Link:
+        if not bridge.vlan_aware:
+            return link
+        untagged, tagged = self._host.tracer.bridge_vlans(bridge.name, name, self._vlans)
+        return replace(link, untagged=untagged, tagged=tagged)
+
+    def _vlan_options(self, vlan: int) -> dict[str, str]:
+        """Return the multicast settings of a VLAN, which apply if the bridge snoops per VLAN."""
+        settings: Settings = {}
+        for key, feature in (("snooping", self._device.snooping), ("querier", self._device.querier)):
+            if vlan in feature.vlans:
+                settings |= feature.vlans[vlan].settings
+                # A VLAN does not inherit these two settings from its bridge.
+                if feature.vlans[vlan].state in {State.ENABLED, State.DISABLED}:
+                    settings[key] = feature.vlans[vlan].state is State.ENABLED
+        return translate(settings, host_options.BRIDGE_VLAN)
+
+    # --- Open vSwitch ---------------------------------------------------------------------------------------
+
+    def _vswitch(self) -> VswitchTable:
+        bridges, ports = {}, {}
+        for name, bridge in self._ovs_bridges.items():
+            settings = {**bridge.settings, "snooping": bool(bridge.snooping.is_on)}
+            bridges[name] = translate(settings, host_options.OVS_BRIDGE)
+            if name in self._host.meshed_bridges:
+                bridges[name] |= translate(settings, host_options.RSTP_BRIDGE)
+            for member in (name, *bridge.ports):
+                if member in self._links or member in self._ovs_bonds:
+                    port = self._vswitch_port(bridge, member)
+                    ports[member if len(port.interfaces) > 1 else port.interfaces[0]] = port
+        return VswitchTable(bridges=bridges, ports=ports)
+
+    def _vswitch_port(self, bridge: Bridge, name: str) -> VswitchPort:
+        options = bridge.port_options.get(name, {})
+        columns = translate(options, host_options.OVS_PORT)
+        if stored := self._device.lags.get(name) or self._device.ports.get(name):
+            columns |= _vlan_columns(stored)
+        if _peer_name(name) in self._links:
+            columns["other_config:rstp-enable"] = "false"  # An internal port never runs a spanning tree.
+            return VswitchPort(bridge=bridge.name, interfaces=(_peer_name(name),), columns=columns)
+        if name in self._ovs_bonds:
+            columns |= _bond_columns(self._device.lags[name])
+        if bridge.name in self._host.meshed_bridges:
+            columns |= translate(options, host_options.RSTP_PORT)
+        return VswitchPort(bridge=bridge.name, interfaces=self._ovs_bonds.get(name, (name,)), columns=columns)
 
 
-def unsupported_interfaces(host: Host) -> Iterator[str]:
-    """Describe the interfaces below the host's addresses that a replica cannot build."""
-    for interface, ways in host.exits.items():
-        if len(ways) > 1:
-            yield f"{interface} of {host.name} leads to several links through a bridge"
-        for name in ways[0].layers if ways else ():
-            kind, bridge, bond = (
-                host.tracer.interfaces[name].kind,
-                host.device.bridges.get(name),
-                host.device.lags.get(name),
-            )
-            if bridge is not None and bridge.kind == OVS:
-                yield f"{name} of {host.name} is a bridge of Open vSwitch"
-            elif kind not in _SUPPORTED:
-                yield f"{name} of {host.name} has the type {kind}"
-            elif bond is not None and not kernel_mode(bond):
-                yield f"{name} of {host.name} has an unknown bonding mode"
+def _peer_name(name: str) -> str:
+    """Return the name of the bridge's end of the veth pair for an internal port."""
+    return f"ovs-{zlib.crc32(name.encode()):08x}"
 
 
-def _link(host: Host, interface: HostInterface, vlans: Collection[int]) -> Link:
-    name = interface.name
-    addresses = tuple(str(own.value) for own in host.addresses if own.interface == name)
-    link = Link(mtu=host.tracer.mtu(name), addresses=addresses)
-    if interface.kind == "vlan":
-        return replace(link, kind="vlan", parent=interface.parent, identity=("id", str(interface.vlan)))
-    if (bridge := host.device.bridges.get(name)) is not None:
-        options = {
-            "vlan_filtering": bridge.vlan_aware,
-            "mcast_snooping": bridge.snooping.is_on is not False,
-            "mcast_querier": bool(bridge.querier.is_on),
-        }
-        words = (word for key, value in options.items() for word in (key, str(int(value))))
-        link = replace(link, kind="bridge", identity=("vlan_default_pvid", "0"), options=tuple(words))
-        return _as_bridge_port(host, name, name, link, vlans)
-    bond = host.device.lags.get(name)
-    return _as_bond(link, bond) if bond is not None and bond.members else link
+def _vlan_columns(port: Port) -> Columns:
+    if port.mode == "access":
+        return {"tag": str(port.vlan)}
+    columns = {}
+    if port.mode == "trunk" and port.native is not None:
+        columns["tag"] = str(port.native)
+    # The model lists only the native VLAN for a trunk that carries all VLANs.
+    if port.mode == "trunk" and port.allowed != str(port.native):
+        columns["trunks"] = port.allowed
+    return columns
+
+
+def _bond_columns(bond: Port) -> Columns:
+    implied: Settings = {"bond_mode": bond.bundling}
+    if bond.bundling == "lacp":
+        implied = {"lacp": "active", "bond_mode": "balance-tcp"}
+    return translate(implied | bond.settings, host_options.OVS_BOND)
 
 
 def _as_bond(link: Link, bond: Port) -> Link:
-    mode, settings = kernel_mode(bond), bond.settings
+    # The members of a broadcast bond can lead to different hosts, so no other mode can stand for it.
+    mode = "broadcast" if bond.bundling == "broadcast" else kernel_mode(bond)
     identity = ["mode", mode]
-    options = ["miimon", str(settings.get("miimon", 0))]
-    if mode == "802.3ad":  # The kernel monitors the members of such a bond by default.
-        identity += ("lacp_rate", "fast" if settings.get("lacp_rate") == "fast" else "slow")
-        options = []
-    elif mode == "active-backup" and settings.get("primary") in bond.members:
-        options += ("primary", str(settings["primary"]))
-    return replace(link, kind="bond", identity=tuple(identity), options=tuple(options))
-
-
-def _as_bridge_port(host: Host, bridge: str, name: str, link: Link, vlans: Collection[int]) -> Link:
-    if not host.device.bridges[bridge].vlan_aware:
-        return link
-    untagged, tagged = host.tracer.bridge_vlans(bridge, name, vlans)
-    return replace(link, untagged=untagged, tagged=tagged)
+    options = translate(bond.settings, host_options.BOND)
+    if mode == "802.3ad":
+        identity += ("lacp_rate", "fast" if bond.settings.get("lacp_rate") == "fast" else "slow")
+        options.pop("miimon", None)  # The kernel monitors the members of such a bond by default.
+    else:
+        options.setdefault("miimon", "0")
+    if mode == "active-backup" and bond.settings.get("primary") in bond.members:
+        options["primary"] = str(bond.settings["primary"])
+    return replace(link, kind="bond", identity=tuple(identity), options=options)

@@ -5,10 +5,22 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
+from multicast_harness._internal.site.hosts import BRIDGE_PORT, OPTIONS
 from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from multicast_harness._internal.workflows.rehearsal.vswitch_table import (
+    VswitchTable,
+    vswitch_additions,
+    vswitch_removals,
+)
 
 VETH_PEER = "peer"
 """The kind of the second end of a veth pair, which is created and deleted together with the first end."""
+Options = Mapping[str, str]
+"""Settings by the keywords of iproute2. A missing setting has the kernel's default value."""
+
+_FLAG_DEFAULTS = {"multicast": "on", "allmulticast": "off"}
+_BRIDGE_DEFAULTS = {**OPTIONS["bridge"], "mcast_snooping": "1"}
+_QUERIER = "mcast_querier"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -16,13 +28,20 @@ class Link:
     """An interface. An empty ``kind`` stands for an adapter, which the lab creates.
 
     ``identity`` holds the arguments of ``ip link add`` that cannot be changed later, and ``options`` holds
-    those that can. ``untagged`` and ``tagged`` are the VLANs of a bridge port, or of a bridge itself.
+    those that can. ``flags`` apply to any kind of interface, and ``port_options`` apply to a bridge port.
+    ``untagged`` and ``tagged`` are the VLANs of a bridge port, or of a bridge itself. ``vlan_options`` holds
+    the multicast settings of a bridge in each VLAN, and ``groups`` holds the static groups of a bridge port,
+    each with its VLAN or None.
     """
 
     kind: str = ""
     parent: str = ""
     identity: tuple[str, ...] = ()
-    options: tuple[str, ...] = ()
+    options: Options = field(default_factory=dict)
+    flags: Options = field(default_factory=dict)
+    port_options: Options = field(default_factory=dict)
+    vlan_options: Mapping[int, Options] = field(default_factory=dict)
+    groups: tuple[tuple[str, int | None], ...] = ()
     master: str = ""
     mtu: int | None = None
     is_up: bool = True
@@ -39,10 +58,15 @@ class Link:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LinkTable:
-    """The interfaces of a host, each after its parent, and the arguments of its ``ip route`` commands."""
+    """The network configuration of a host.
+
+    ``links`` holds the kernel's interfaces, each after its parent. ``routes`` holds the arguments of the
+    ``ip route`` commands.
+    """
 
     links: Mapping[str, Link] = field(default_factory=dict)
     routes: tuple[tuple[str, ...], ...] = ()
+    vswitch: VswitchTable = field(default_factory=VswitchTable)
 
 
 _UNUSED = Link(is_up=False)
@@ -77,13 +101,16 @@ class _Reconciler:
             for route in self._old.routes
             if route not in self._new.routes
         )
+        yield from vswitch_removals(self._old.vswitch, self._new.vswitch, self._deleted)
         for name in reversed(self._deleted):
             if self._old.links[name].kind != VETH_PEER:
                 yield command("ip", "link", "del", name)
         changed = {name: link for name, link in self._wanted.items() if self._is_changed(name)}
-        for stage in (self._release, self._create, self._attach, self._configure):
+        stages = (self._release, self._create, self._attach, self._configure, self._configure_port)
+        for stage in (*stages, self._start_queriers):
             for name, link in changed.items():
                 yield from stage(name, link)
+        yield from vswitch_additions(self._old.vswitch, self._new.vswitch, self._deleted)
         # A route is lost when its interface goes down or loses its address.
         yield from (command("ip", "route", "replace", *route) for route in self._new.routes)
 
@@ -117,7 +144,11 @@ class _Reconciler:
             for address in current.addresses
             if address not in link.addresses
         )
-        if current.master and current.master not in self._deleted and not self._keeps_master(name):
+        if self._keeps_master(name):
+            for group in current.groups:
+                if group not in link.groups:
+                    yield _group_command("del", name, link, *group)
+        elif current.master and current.master not in self._deleted:
             yield command("ip", "link", "set", name, "nomaster")
 
     def _create(self, name: str, link: Link) -> Iterator[LinuxCommand]:
@@ -133,31 +164,71 @@ class _Reconciler:
 
     def _configure(self, name: str, link: Link) -> Iterator[LinuxCommand]:
         current = self._current(name) or Link()
-        if link.options != current.options:
-            yield command("ip", "link", "set", name, "type", link.kind, *link.options)
+        defaults = _BRIDGE_DEFAULTS if link.kind == "bridge" else OPTIONS.get(link.kind, {})
+        options = _changes(current.options, link.options, defaults)
+        if options.get(_QUERIER) == "1":
+            del options[_QUERIER]  # see _start_queriers
+        if options:
+            yield command("ip", "link", "set", name, "type", link.kind, *_words(options))
+        flags = _changes(current.flags, link.flags, _FLAG_DEFAULTS)
         is_member = link.master and self._wanted[link.master].kind == "bond"
-        mtu = ("mtu", link.mtu) if link.mtu and not is_member else ()
-        yield command("ip", "link", "set", name, *mtu, "up" if link.is_up else "down")
+        if link.mtu and not is_member:
+            flags["mtu"] = str(link.mtu)
+        yield command("ip", "link", "set", name, *_words(flags), "up" if link.is_up else "down")
+        yield from self._configure_vlans(name, link, current)
+        for address in link.addresses:
+            yield command("ip", "address", "replace", address, "dev", name, *["nodad"] * (":" in address))
+
+    def _configure_vlans(self, name: str, link: Link, current: Link) -> Iterator[LinuxCommand]:
         is_bridge = link.kind == "bridge"
         place = ("dev", name, "self") if is_bridge else ("dev", name)
         before = current.vlans if is_bridge or self._keeps_master(name) else {}
-        yield from (
-            command("bridge", "vlan", "del", "vid", vlan, *place) for vlan in before if vlan not in link.vlans
-        )
+        for vlan in before:
+            if vlan not in link.vlans:
+                yield command("bridge", "vlan", "del", "vid", vlan, *place)
         for vlan, is_untagged in link.vlans.items():
             if before.get(vlan) is not is_untagged:
-                yield command(
-                    "bridge",
-                    "vlan",
-                    "add",
-                    "vid",
-                    vlan,
-                    *(("pvid", "untagged") if is_untagged else ()),
-                    *place,
-                )
-        if link.is_isolated != (current.is_isolated and self._keeps_master(name)):
+                flags = ("pvid", "untagged") if is_untagged else ()
+                yield command("bridge", "vlan", "add", "vid", vlan, *flags, *place)
+
+    def _configure_port(self, name: str, link: Link) -> Iterator[LinuxCommand]:
+        """Apply the settings of a bridge port. A new port starts with the default values."""
+        if not link.master:
+            return
+        current = self._old.links[name] if self._keeps_master(name) else Link()
+        if options := _changes(current.port_options, link.port_options, OPTIONS[BRIDGE_PORT]):
+            yield command("ip", "link", "set", name, "type", BRIDGE_PORT, *_words(options))
+        if link.is_isolated != current.is_isolated:
             yield command(
                 "bridge", "link", "set", "dev", name, "isolated", "on" if link.is_isolated else "off"
             )
-        for address in link.addresses:
-            yield command("ip", "address", "replace", address, "dev", name, *["nodad"] * (":" in address))
+        for group in link.groups:
+            if group not in current.groups:
+                yield _group_command("add", name, link, *group)
+
+    def _start_queriers(self, name: str, link: Link) -> Iterator[LinuxCommand]:
+        """Enable the queriers of a bridge, and apply the other multicast settings of its VLANs.
+
+        A querier starts last, because its first query may use an address of the bridge.
+        """
+        current = self._current(name) or Link()
+        if link.options.get(_QUERIER) == "1" and current.options.get(_QUERIER) != "1":
+            yield command("ip", "link", "set", name, "type", "bridge", _QUERIER, 1)
+        for vlan, wanted in link.vlan_options.items():
+            if options := _changes(current.vlan_options.get(vlan, {}), wanted, _BRIDGE_DEFAULTS):
+                yield command("bridge", "vlan", "global", "set", "vid", vlan, "dev", name, *_words(options))
+
+
+def _changes(old: Options, new: Options, defaults: Options) -> dict[str, str]:
+    """Return the settings that differ. A removed setting returns to its default, if it has one."""
+    wanted = {key: defaults[key] for key in old if defaults.get(key)} | dict(new)
+    return {key: value for key, value in wanted.items() if value != old.get(key)}
+
+
+def _words(options: Options) -> list[str]:
+    return [word for option in options.items() for word in option]
+
+
+def _group_command(action: str, name: str, link: Link, group: str, vlan: int | None) -> LinuxCommand:
+    words = ["bridge", "mdb", action, "dev", link.master, "port", name, "grp", group, "permanent"]
+    return command(*words) if vlan is None else command(*words, "vid", vlan)

@@ -41,6 +41,8 @@ Any other command at a prompt may have changed the host's configuration.
 """
 _WRITTEN = "EOF"
 """The delimiter of a here-document in a script that writes files."""
+_NETPLAN_DROP_IN = re.compile(r"/10-netplan-(?P<interface>[\w.-]+)\.netdev\.d/[^/]+\.conf")
+"""Matches the path of a file that extends the .netdev file which netplan generates for an interface."""
 _BY_NAME = (
     ("linux-ifupdown", re.compile(r"/interfaces(?:$|\.d/|\.new|\.bak)|\binterfaces$")),
     ("systemd-networkd", re.compile(r"\.(?:netdev|network)\b|systemd/network")),
@@ -72,11 +74,13 @@ _BY_LINE = (
 class Part:
     """Consecutive input lines from one host in one file format.
 
-    ``kind`` is the format, or empty if the format is unknown.
+    ``kind`` is the format, or empty if the format is unknown. ``extends`` names the interface of a drop-in
+    file for netplan.
     """
 
     kind: str
     host: str
+    extends: str = ""
     lines: list[Line] = field(default_factory=list)
 
 
@@ -101,9 +105,10 @@ def split_host_files(ledger: LineCoverage, kind: str) -> Iterator[Part]:
         else:
             ledger.mark_not_understood(line, UNKNOWN_COMMAND)
             ledger.limit_quote(line, COMMAND_WORDS)
-        if named != (part.kind, part.host):
+        drop_in = _NETPLAN_DROP_IN.search(line.text)
+        if named != (part.kind, part.host) or drop_in or part.extends:
             yield part
-            part = Part(kind=named[0], host=named[1])
+            part = Part(kind=named[0], host=named[1], extends=drop_in["interface"] if drop_in else "")
     yield part
 
 

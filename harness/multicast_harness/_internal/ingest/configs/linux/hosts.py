@@ -47,6 +47,7 @@ def _read(kind: str, ledger: LineCoverage, device: Device) -> None:
     """
     host = Host(device=device, ledger=ledger)
     lines: dict[str, list[Line]] = {}
+    drop_ins = []
     for part in split_host_files(ledger, kind):
         device.host = device.host or part.host
         if part.host not in {"", device.host}:
@@ -55,6 +56,8 @@ def _read(kind: str, ledger: LineCoverage, device: Device) -> None:
                     line, f"{OTHER_HOST} ({part.host}); put each host in a separate file"
                 )
                 ledger.limit_quote(line, 0)
+        elif part.extends:
+            drop_ins.append(part)
         else:
             lines.setdefault(part.kind, []).extend(part.lines)
     for of, found in lines.items():
@@ -62,6 +65,8 @@ def _read(kind: str, ledger: LineCoverage, device: Device) -> None:
             _READERS[of](host, found)
         else:
             _unknown_output(ledger, found)
+    for part in drop_ins:
+        networkd.read_drop_in(host, part.extends, part.lines)
     finish(host)
 
 

@@ -171,6 +171,7 @@ class _Reader:
         link.tells_members = not is_alone or any(map(_LISTS_MEMBERS.match, says))
         if says.get("TYPE", "").lower().startswith("ovs") or parse_boolean(says.get("OVS_BRIDGE", "")):
             link.as_ovs()
+        link.is_internal = says.get("TYPE", "").lower() == "ovsintport"
         if link.kind is Kind.VLAN:
             self._vlan(link)
         if "STARTMODE" not in says and _RED_HAT_KEYS.isdisjoint(says):

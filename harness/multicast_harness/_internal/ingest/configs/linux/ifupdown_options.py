@@ -18,7 +18,7 @@ from multicast_harness._internal.ingest.configs.linux.bridge_settings import (
     parse_unsigned,
 )
 from multicast_harness._internal.ingest.configs.linux.decisions import harmless_if, used_if
-from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link
+from multicast_harness._internal.ingest.configs.linux.links import OVS, Host, Kind, Link
 from multicast_harness._internal.ingest.configs.linux.ovs_settings import parse_assignments
 from multicast_harness._internal.ingest.configs.linux.ovs_settings import (
     parse_vsctl_command as take_ovs_command,
@@ -151,11 +151,7 @@ def _other_option(host: Host, link: Link, name: str, value: str) -> LineStatus:
             host.expect_kind(link, Kind.BOND)
         return fate
     if name in {"ovs-options", "ovs-extra"}:
-        words = value.replace("${IFACE}", link.name).replace("$IFACE", link.name).replace('"', "").split()
-        is_command = name == "ovs-extra"
-        return (
-            take_ovs_command(host, words) if is_command else parse_assignments(link, words, is_bridge=False)
-        )
+        return _ovs_arguments(host, link, name, value)
     if name == "alias":
         link.description = value.strip('"')
     return harmless_if(name == "alias")
@@ -361,12 +357,25 @@ def _vxlan_id(host: Host, stanza: Stanza, value: str) -> bool:
 # --- Open vSwitch -------------------------------------------------------------------------------------------
 
 
+def _ovs_arguments(host: Host, link: Link, name: str, value: str) -> LineStatus:
+    """Parse the commands of ``ovs_extra``, or the columns that ``ovs_options`` sets for a bridge or port."""
+    words = value.replace("${IFACE}", link.name).replace("$IFACE", link.name).replace('"', "").split()
+    if name == "ovs-extra":
+        return take_ovs_command(host, words)
+    return parse_assignments(link, words, is_bridge=link.kind is Kind.BRIDGE)
+
+
 def _ovs_type(host: Host, stanza: Stanza, value: str) -> bool:
     if value == "OVSBridge":
         stanza.link.kind = Kind.BRIDGE
         stanza.link.as_ovs()
     elif value == "OVSBond":
-        stanza.link.kind = Kind.BOND
+        stanza.link.kind, stanza.link.software = Kind.BOND, OVS
+    elif value == "OVSPort":
+        host.decision.doubt_if(
+            lambda: bool(stanza.link.addresses), "an address requires the type OVSIntPort instead"
+        )
+    stanza.link.is_internal = value == "OVSIntPort"
     stanza.ovs_type = value
     host.expect_kind(stanza.link, _OVS_TYPES.get(value))
     return value in _OVS_TYPES

@@ -67,6 +67,8 @@ class Link:
     kind: Kind = Kind.PLAIN
     software: str = ""
     is_declared: bool = False
+    is_internal: bool = False
+    """Whether the interface is declared as an internal port of Open vSwitch."""
     tells_members: bool = False
     """Whether the list of member interfaces (``members``) is known to be complete, even if it is empty."""
     addresses: list[str] = field(default_factory=list)
@@ -240,6 +242,7 @@ def finish(host: Host) -> None:
     """Build the ``Device`` of a Linux host after all of the host's files have been parsed."""
     device = host.device
     _join_veth_pairs(host)
+    _resolve_ovs_bonds(host)
     for decision in host.decisions.values():
         decision.write(host.ledger)
     for link in tuple(host.links.values()):
@@ -286,7 +289,8 @@ def _network(declared: Mapping[str, Link]) -> HostNetwork[HostInterface]:
 
 def _interface(link: Link, master: Link | None) -> HostInterface:
     kind = "veth" if link.peer else "" if link.kind is Kind.PLAIN else link.kind.value
-    if not kind and link.addresses and master is not None and master.software == OVS:
+    is_ovs_port = master is not None and master.kind is Kind.BRIDGE and master.software == OVS
+    if not kind and is_ovs_port and (link.addresses or link.is_internal):
         kind = OVS_INTERNAL
     # An address on an access port of a bridge is in the VLAN of that port.
     access = link.access if link.addresses and link.kind is not Kind.BRIDGE else None
@@ -294,6 +298,7 @@ def _interface(link: Link, master: Link | None) -> HostInterface:
         name=link.name,
         flags=() if link.options.get(DOWN) else ("UP",),
         kind=kind,
+        is_ovs_bond=link.kind is Kind.BOND and link.software == OVS,
         mtu=link.mtu,
         master=master.name if master is not None else "",
         parent="" if link.kind is Kind.VXLAN else link.over or link.peer,
@@ -316,6 +321,29 @@ def _join_veth_pairs(host: Host) -> None:
                 if port.vlan_lists or port.access or port.pvid is not None:
                     peer.vlan_lists, peer.access, peer.pvid = port.vlan_lists, port.access, port.pvid
         bridge.members = {peers.get(name, name): None for name in bridge.members}
+
+
+def _resolve_ovs_bonds(host: Host) -> None:
+    """Derive the mode and the MTU of each Open vSwitch bond. See ovs-vswitchd.conf.db(5)."""
+    for link in host.links.values():
+        if not {"lacp", "bond_mode"}.isdisjoint(link.bond) and link.kind is Kind.BOND:
+            link.software = OVS
+        lacp = link.bond.pop("lacp", "off")
+        if link.kind is not Kind.BOND and lacp != "off":  # A single port can run LACP too.
+            link.port["lacp"] = lacp
+        if link.kind is not Kind.BOND or link.software != OVS:
+            continue
+        default = link.bond.get("mode", "active-backup" if link.is_declared else "")
+        balancing = link.bond.pop("bond_mode", default)
+        link.bond["mode"] = balancing if lacp == "off" else "lacp"
+        # The mode "lacp" alone stands for the usual combination, which is active LACP with balance-tcp.
+        if lacp != "off" and balancing in {"active-backup", "balance-slb"}:
+            link.bond["bond_mode"] = balancing
+        if lacp == "passive":
+            link.bond["lacp"] = lacp
+        sizes = [host.links[name].mtu or 0 for name in link.members if name in host.links]
+        if link.mtu is None and len(sizes) == len(link.members):
+            link.mtu = min(sizes, default=0) or None  # Such a bond is not a device, so its members decide.
 
 
 def _without_bridge(host: Host) -> None:
@@ -360,10 +388,10 @@ def _bridge(host: Host, link: Link) -> None:
         settings["default_pvid"] = link.default_pvid or 0
     if link.pvid is not None and not link.hands_vlans_down:
         settings["pvid"] = link.pvid
-    if link.vids:
+    if link.vids and link.software != OVS:
         settings["vlans"] = link.vids
         _name(host.device, vlan_list(link.vids) or ())
-    options = {name: host.links[name].port for name in link.members if name in host.links}
+    options = {name: host.links[name].port for name in _port_names(link) if name in host.links}
     host.device.bridges[link.name] = Bridge(
         name=link.name,
         kind=link.software,
@@ -379,6 +407,11 @@ def _bridge(host: Host, link: Link) -> None:
     _vlans_of_ports(host, link)
 
 
+def _port_names(bridge: Link) -> list[str]:
+    """Return the ports of a bridge. An Open vSwitch bridge also has a local port with its own name."""
+    return [*bridge.members, bridge.name] if bridge.software == OVS else list(bridge.members)
+
+
 def _snooping(link: Link, configured: object) -> State:
     if configured is not None:
         return state(bool(configured))
@@ -391,9 +424,9 @@ def _vlans_of_ports(host: Host, bridge: Link) -> None:
     """Set the VLANs of each port of a VLAN-aware bridge."""
     if bridge.is_declared and not bridge.vlan_aware:
         return
-    for name in bridge.members:
+    for name in _port_names(bridge):
         link = host.links.get(name) or Link(name=name)
-        if not (bridge.is_declared or link.vids or link.access or link.pvid):
+        if not ((bridge.is_declared and link is not bridge) or link.vids or link.access or link.pvid):
             continue
         port = host.device.lag(name) if link.kind is Kind.BOND else host.device.port(name)
         _vlans_of(host.device, port, link, bridge)
@@ -401,11 +434,11 @@ def _vlans_of_ports(host: Host, bridge: Link) -> None:
 
 def _vlans_of(device: Device, port: Port, link: Link, bridge: Link) -> None:
     vids, native = link.vids, link.pvid
-    if bridge.hands_vlans_down:
+    if bridge.hands_vlans_down and bridge.software != OVS:
         vids, native = vids or bridge.vids, native if native is not None else bridge.pvid
     if str(link.port.get("vlan_mode", "")).startswith("native"):
         native = link.access
-    elif link.access is not None:
+    elif link.access is not None and link.port.get("vlan_mode") != "trunk":
         port.mode, port.vlan = "access", link.access
         device.named.add(link.access)
         return

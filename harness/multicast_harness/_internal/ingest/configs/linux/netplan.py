@@ -305,7 +305,7 @@ def _ovs_parameter(link: Link, key: str, text: str) -> LineStatus:
     if key == "mcast-snooping" and (on := parse_boolean(text)) is not None:
         link.bridge["snooping"] = on
     elif key == "lacp" and text in {"active", "passive", "off"}:
-        link.bond["mode"] = "static" if text == "off" else "lacp"
+        link.bond["lacp"] = text
     elif key == "fail-mode":
         link.bridge["fail_mode"] = text
     else:

@@ -110,6 +110,17 @@ def read(host: Host, lines: Sequence[Line]) -> None:
                 _set_subjects(decision, subjects)
 
 
+def read_drop_in(host: Host, name: str, lines: Sequence[Line]) -> None:
+    """Parse a file that extends the .netdev file of an interface, which other files must have declared."""
+    link = host.links.get(name)
+    for section in sections(host.ledger, lines):
+        is_bridge = link is not None and link.kind is Kind.BRIDGE and section.name == "Bridge"
+        host.decide(section.line, used_if(is_bridge), name)
+        for entry in section.entries:
+            with host.parsing(entry.line, name) as decision:
+                decision.add(_of_netdev(host, link if is_bridge else None, section, entry))
+
+
 def _option(file: Sequence[Section], section: Section, entry: Entry) -> tuple[str, tuple[str, ...]]:
     """Return a setting in the form of the table of effects, and the address or route that it belongs to.
 

@@ -13,7 +13,7 @@ from itertools import takewhile
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness._internal.ingest.configs.linux.bridge_settings import parse_unsigned
 from multicast_harness._internal.ingest.configs.linux.decisions import harmless_if, used_if
-from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link
+from multicast_harness._internal.ingest.configs.linux.links import OVS, Host, Kind, Link
 from multicast_harness._internal.ingest.configs.linux.ovs_settings import can_affect_traffic, parse_column
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.devices import Tunnel
@@ -71,7 +71,7 @@ def _record(host: Host, lines: Sequence[Line]) -> None:
     if is_bridge:
         link.is_declared = True
     elif values.get("interfaces", "").count(",") and _PORT_COLUMNS & values.keys():
-        link.kind = Kind.BOND
+        link.kind, link.software = Kind.BOND, OVS
     for line, match in columns:
         _column(host, link, line, match, is_bridge=is_bridge)
 
@@ -169,7 +169,7 @@ def _interface(host: Host, port: Link, name: str, lines: Sequence[Line]) -> None
     An interface has the same name as its port, unless the port is a bond.
     """
     if name != port.name:
-        port.kind = Kind.BOND
+        port.kind, port.software = Kind.BOND, OVS
         port.members[name] = None
     values = {match["key"]: (line, match["value"]) for line in lines if (match := _COLUMN.match(line.text))}
     kind = values["type"][1].strip('"') if "type" in values else ""

@@ -7,8 +7,9 @@ from collections.abc import Sequence
 
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus, worst_status
 from multicast_harness._internal.ingest.configs.linux.bridge_settings import parse_boolean, parse_unsigned
-from multicast_harness._internal.ingest.configs.linux.decisions import harmless_if, used_if
+from multicast_harness._internal.ingest.configs.linux.decisions import harmless_if
 from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link
+from multicast_harness._internal.site.devices import Settings
 
 _OTHER = {
     "mcast-snooping-aging-time": "membership_interval",
@@ -18,6 +19,14 @@ _PORT_OTHER = {
     "mcast-snooping-flood": "flood_all",
     "mcast-snooping-flood-reports": "flood_reports",
 }
+_RSTP_SETTINGS = frozenset(
+    {"rstp-priority", "rstp-forward-delay", "rstp-max-age", "rstp-transmit-hold-count", "rstp-ageing-time"}
+)
+_RSTP_PORT_SETTINGS = frozenset(
+    {"rstp-enable", "rstp-path-cost", "rstp-port-priority", "rstp-port-num"}
+    | {"rstp-port-admin-edge", "rstp-port-auto-edge", "rstp-port-mcheck"}
+)
+"""The keys of ``other_config`` that are stored under their own names, like those of a bridge."""
 _NO_FLOOD = "mcast-snooping-disable-flood-unregistered"
 _PAIR = re.compile(r'"?([\w-]+)"? ?= ?"?([^,}]*?)"?(?= ?[,}]|$)')
 _HARMLESS_COLUMN = re.compile(
@@ -87,7 +96,7 @@ def parse_column(link: Link, column: str, value: str, *, is_bridge: bool) -> Lin
     if value not in {"[]", "{}"} and (parse_bridge_column if is_bridge else parse_port_column)(
         link, column, value
     ):
-        return used_if(column != "bond_mode" or link.bond["mode"] in {value, "lacp"})
+        return LineStatus.USED
     return harmless_if(not can_affect_traffic(column) or _DEFAULT_VALUE.fullmatch(f"{column}={value}"))
 
 
@@ -101,6 +110,11 @@ def parse_bridge_column(link: Link, column: str, value: str) -> bool:
     if column == "mcast_snooping_enable" and (on := parse_boolean(value)) is not None:
         link.bridge["snooping"] = on
         return True
+    if column == "rstp_enable":
+        link.bridge.pop("rstp", None)
+        if value == "true":
+            link.bridge["rstp"] = True
+        return value == "true"
     if column == "fail_mode" and value.strip("[]"):
         link.bridge["fail_mode"] = value
         return True
@@ -119,7 +133,15 @@ def _other(link: Link, key: str, value: str) -> bool:
     if key in _OTHER and number is not None:
         link.bridge[_OTHER[key]] = number
         return True
-    return False
+    return key in _RSTP_SETTINGS and _store(link.bridge, key, value)
+
+
+def _store(settings: Settings, key: str, value: str) -> bool:
+    """Store a boolean or an unsigned integer. Return False if the value is neither."""
+    parsed = value == "true" if value in {"true", "false"} else parse_unsigned(value)
+    if parsed is not None:
+        settings[key] = parsed
+    return parsed is not None
 
 
 def can_affect_traffic(column: str) -> bool:
@@ -146,14 +168,30 @@ def parse_port_column(link: Link, column: str, value: str) -> bool:
         link.port["vlan_mode"] = value
     elif column == "mtu_request" and number is not None:
         link.mtu = number
-    elif column == "lacp" and value in {"active", "passive", "off"}:
-        link.bond["mode"] = "static" if value == "off" else "lacp"
-    elif column == "bond_mode" and value in {"active-backup", "balance-slb", "balance-tcp"}:
-        link.bond.setdefault("mode", value)
-    elif (column, key) == ("other_config", "lacp-time"):
-        link.bond["lacp_rate"] = value
     elif column == "other_config" and key in _PORT_OTHER and (on := parse_boolean(value)) is not None:
         link.port[_PORT_OTHER[key]] = on
+    elif column == "other_config" and key in _RSTP_PORT_SETTINGS:
+        return _store(link.port, key, value)
     else:
-        return False
+        return _bond_column(link.bond, column, key, value)
+    return True
+
+
+def _bond_column(settings: Settings, column: str, key: str, value: str) -> bool:
+    """Store a column of a bond. ``finish`` later combines ``lacp`` and ``bond_mode`` into the bond's mode."""
+    match column, key, value:
+        case ("lacp", "", "active" | "passive" | "off"):
+            settings[column] = value
+        case ("bond_mode", "", "active-backup" | "balance-slb" | "balance-tcp"):
+            settings[column] = value
+        case ("other_config", "lacp-time", _):
+            settings["lacp_rate"] = value
+        case ("other_config", "bond-primary", _):
+            settings["primary"] = value
+        case ("other_config", "lacp-fallback-ab", _):
+            return _store(settings, key, value)
+        case ("bond_updelay" | "bond_downdelay", "", _) if value != "0":
+            return _store(settings, column, value)
+        case _:
+            return False
     return True

@@ -13,7 +13,7 @@ from typing import NamedTuple
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.bonds import kernel_mode
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.attachments import FrameTracer, Tags
+from multicast_harness._internal.site.attachments import OVS, Attachment, FrameTracer, Tags
 from multicast_harness._internal.site.devices import Device, Port
 from multicast_harness._internal.site.hosts import HostInterface, HostNetwork, HostRoute
 
@@ -109,12 +109,44 @@ class Host:
 
     @cached_property
     def exits(self) -> dict[str, tuple[Exit, ...]]:
-        """The ways out of the host for each interface that has an address."""
-        return {own.interface: tuple(self._trace(own.interface)) for own in self.addresses}
+        """The paths out of the host for each interface that has an address or runs a querier."""
+        attachments = {own.interface: sorted(self.tracer.from_host(own.interface)) for own in self.addresses}
+        for name in self.querier_bridges:
+            found = attachments.setdefault(name, sorted(self.tracer.from_host(name)))
+            if all(
+                own.interface != name for own in self.addresses
+            ):  # Only the queries leave the host through such a bridge.
+                for vlan in self._querier_vlans(name):
+                    found += sorted(self.tracer.from_guest(name, (vlan,)))
+        return {name: tuple(self._exits(found)) for name, found in attachments.items()}
+
+    @cached_property
+    def querier_bridges(self) -> tuple[str, ...]:
+        """The Linux bridges that send queries, for the whole bridge or in some of its VLANs."""
+        names = []
+        for name, bridge in self.device.bridges.items():
+            has_querier = bridge.querier.is_on or self._querier_vlans(name)
+            if has_querier and bridge.kind != OVS and name not in self.down:
+                names.append(name)
+        return tuple(names)
+
+    @cached_property
+    def meshed_bridges(self) -> frozenset[str]:
+        """The Open vSwitch bridges that have several uplinks, and run RSTP on all of them."""
+        names = set()
+        for name, bridge in self.device.bridges.items():
+            uplinks = self.device.network.uplinks(self.tracer.interfaces[name])
+            # A bond takes no part in the spanning tree (ovs-vswitchd.conf.db(5)).
+            has_bond = any(uplink.is_ovs_bond for uplink in uplinks)
+            options = [bridge.port_options.get(uplink.name, {}) for uplink in uplinks]
+            is_enabled = bridge.settings.get("rstp") and all(own.get("rstp-enable", True) for own in options)
+            if len(uplinks) > 1 and is_enabled and not has_bond:
+                names.add(name)
+        return frozenset(names)
 
     @cached_property
     def uplinks(self) -> dict[str, Uplink]:
-        """The bonds and the single cards that carry an address of the host."""
+        """The bonds and the single cards that carry an address or a querier of the host."""
         return {way.uplink.name: way.uplink for ways in self.exits.values() for way in ways}
 
     @cached_property
@@ -151,12 +183,31 @@ class Host:
         source = next((value for value in sources if target in value.network), sources[0])
         return NextHop(best.interface, target, source.ip)
 
-    def _trace(self, interface: str) -> Iterator[Exit]:
+    def devices_on(self, layers: Sequence[str]) -> list[str]:
+        """Return the layers of a path, without the Open vSwitch bridges that it enters through another port.
+
+        The name of such a bridge stands for its local port, which has its own MTU.
+        """
+        names = []
+        for index, name in enumerate(layers):
+            bridge = self.device.bridges.get(name)
+            is_crossed = bridge is not None and index > 0 and layers[index - 1] in bridge.ports
+            if not (is_crossed and self.device.bridges[name].kind == OVS):
+                names.append(name)
+        return names
+
+    def _querier_vlans(self, bridge: str) -> list[int]:
+        """Return the VLANs in which a bridge with per-VLAN snooping runs a querier."""
+        if not self.device.bridges[bridge].settings.get("vlan_snooping"):
+            return []
+        return [vlan for vlan, querier in self.device.querier.vlans.items() if querier.state.is_on]
+
+    def _exits(self, attachments: Sequence[Attachment]) -> Iterator[Exit]:
         seen = set()
-        for found in sorted(self.tracer.from_host(interface)):
+        for found in attachments:
             if (found.link, found.tags) not in seen:
                 seen.add((found.link, found.tags))
-                mtu = min(map(self.tracer.mtu, found.layers))
+                mtu = min(map(self.tracer.mtu, self.devices_on(found.layers)))
                 yield Exit(uplink=self._uplink(found.link), tags=found.tags, layers=found.layers, mtu=mtu)
 
     def _uplink(self, name: str) -> Uplink:
@@ -166,6 +217,8 @@ class Host:
         cards = [member for member in bond.members if member not in self.down] or [name]
         cards.sort(key=lambda card: card != bond.settings.get("primary"))
         bundling = _BUNDLING.get(kernel_mode(bond), Bundling.NONE)
+        if self.tracer.interfaces[name].is_ovs_bond and bond.bundling not in {"lacp", ""}:
+            bundling = Bundling.NONE  # Open vSwitch runs LACP only on request, even for balance-tcp.
         return Uplink(name=name, cards=tuple(cards), bundling=bundling)
 
 

@@ -274,6 +274,8 @@ class Wiring:
 
     def _matching_port(self, addresses: Sequence[tuple[int, _Interface]]) -> Cable:
         """Return a port that puts some tagged or untagged addresses next to the others in their subnets."""
+        if not addresses:  # The card only carries the queries of a bridge.
+            return Cable(switch=STAND_IN, is_guess=True)
         ranked = sorted(addresses, key=lambda entry: (entry[1].network not in self._places, entry[0]))
         switch = self._places.get(ranked[0][1].network, (STAND_IN, 0))[0]
         native = DEFAULT_VLAN

@@ -23,7 +23,7 @@ class SettingEffect:
 
 _NO_RISK = SettingEffect("", lambda _old, _new: True)
 _TRACED = ("mtu", "vlans", "pvid", "default_pvid", "other_addresses", "autostart", DOWN, PEER_PORT)
-_TUNING = ("xmit_hash_policy", "lacp_rate", "primary", "resend_igmp", "max_age")
+_TUNING = ("xmit_hash_policy", "lacp_rate", "primary", "resend_igmp", "max_age", "bond_mode")
 EFFECTS: Mapping[str, SettingEffect] = {
     **dict.fromkeys((*_TRACED, *_TUNING), _NO_RISK),
     "miimon": SettingEffect(

@@ -61,6 +61,7 @@ _STARTS = re.compile(r"\s*(?:auto|allow-\S+)\s")
 _OF_GUESTS = frozenset({"software", "snooping", "filters_vlans", "bridge_mtu"})
 """The settings that every bridge has. They cannot harm the guests of a bridge that is new."""
 _SIMULATED = frozenset({"snooping", "querier", "query_use_ifaddr", "vlan_snooping"})
+_TREE_SETTINGS = ("stp", "rstp")
 
 
 class Severity(Enum):
@@ -439,8 +440,9 @@ class HostComparison:
         old_names = {new: old for old, new in self.renamed.items()}
         for name, bridge in self._new.device.bridges.items():
             old_name = old_names.get(name, name)
-            had_stp = self._before.get(old_name, {}).get("stp")
-            ranges = [] if bridge.settings.get("stp") else self._guest_vlans(self._new.device, name)
+            had_stp = any(map(self._before.get(old_name, {}).get, _TREE_SETTINGS))
+            has_stp = any(map(bridge.settings.get, _TREE_SETTINGS))
+            ranges = [] if has_stp else self._guest_vlans(self._new.device, name)
             links = [
                 (_links(self._was.from_guest(old_name, tags)), _links(self._now.from_guest(name, tags)))
                 for tags, _ in ranges

@@ -1,0 +1,141 @@
+"""Decide whether a replica can build a host, and which changes to the host's settings it applies."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+
+from multicast_harness._internal.ingest.configs.linux.links import DOWN, PEER_PORT
+from multicast_harness._internal.ingest.draft.bonds import kernel_mode
+from multicast_harness._internal.ingest.draft.site_network.hosts import Host
+from multicast_harness._internal.ingest.draft.site_network.wiring import Card
+from multicast_harness._internal.site.attachments import OVS
+from multicast_harness._internal.site.devices import Value
+from multicast_harness._internal.site.hosts import OVS_INTERNAL
+from multicast_harness._internal.workflows.rehearsal import host_options
+from multicast_harness._internal.workflows.rehearsal.host_links import host_table, interface_settings
+from multicast_harness._internal.workflows.rollout.line_diff import Change
+
+_SUPPORTED = frozenset({"", "veth", "bond", "bridge", "vlan", OVS_INTERNAL})
+"""The kinds of interfaces that a replica builds. A container's veth interface becomes a card."""
+_OVS_BOND_MODES = frozenset({"lacp", "active-backup", "balance-slb", "balance-tcp"})
+_OVS_VLAN_MODES = frozenset({"access", "trunk", "native-tagged", "native-untagged"})
+_STRUCTURAL = frozenset(
+    {"mtu", "vlans", "pvid", "default_pvid", "other_addresses", "autostart", DOWN, PEER_PORT}
+)
+"""The settings that reach a replica through the interfaces, VLANs and addresses of its hosts."""
+
+
+def unsupported_interfaces(host: Host, direct_cables: Collection[Card] = ()) -> Iterator[str]:
+    """Describe the interfaces below the host's addresses and queriers that a replica cannot build.
+
+    ``direct_cables`` holds the cards that are cabled directly to another host.
+    """
+    for interface, paths in host.exits.items():
+        if len({path.uplink for path in paths}) > 1:
+            cards = [Card(host.name, card) for path in paths for card in path.uplink.cards]
+            if not all(any(name in host.meshed_bridges for name in path.layers) for path in paths):
+                yield (
+                    f"{interface} of {host.name} leads to several links, which requires an Open vSwitch "
+                    "bridge that runs RSTP on all of them"
+                )
+            elif not all(card in direct_cables for card in cards):
+                yield (
+                    f"{interface} of {host.name} leads to several links that do not form a mesh or a ring of "
+                    "hosts, and the replica's switches do not exchange BPDUs with hosts"
+                )
+        for name in dict.fromkeys(name for path in paths for name in path.layers):
+            if problem := _why_unsupported(host, name):
+                yield f"{name} of {host.name} {problem}"
+
+
+def _why_unsupported(host: Host, name: str) -> str:
+    interface, bond = host.tracer.interfaces[name], host.device.lags.get(name)
+    if interface.kind not in _SUPPORTED:
+        return f"has the type {interface.kind}"
+    if bond is not None:
+        is_known = bond.bundling in _OVS_BOND_MODES if interface.is_ovs_bond else kernel_mode(bond)
+        if not is_known:
+            return "has an unknown bonding mode"
+    if interface_settings(host, name).get("fail_mode", "standalone") != "standalone":
+        return "forwards only the traffic that its OpenFlow rules allow"
+    mode = _port_options(host, name).get("vlan_mode", "trunk")
+    return "" if mode in _OVS_VLAN_MODES else f"has the VLAN mode {mode}"
+
+
+def applied_changes(changes: Sequence[Change], before: Host, after: Host) -> list[Change]:
+    """Return the changed lines of a host's network configuration whose whole effect a replica reproduces."""
+    built = _built_interfaces(before) | _built_interfaces(after)
+    ignored = set()
+    for name in built:
+        if _ignored_settings(before, name) != _ignored_settings(after, name):
+            ignored.add(name)
+    applied = []
+    for change in changes:
+        subjects = set(change.setting.subjects)
+        if change.setting.is_used and subjects & built and not subjects & ignored:
+            applied.append(change)
+    return applied
+
+
+def runs_ignored_tree(host: Host) -> bool:
+    """Return whether a bridge of a host runs a spanning tree that the replica omits.
+
+    Such a bridge may block its ports whenever the host's configuration is applied.
+    """
+    for name in _built_interfaces(host) & host.device.bridges.keys():
+        settings = host.device.bridges[name].settings
+        if settings.get("stp") or (settings.get("rstp") and name not in host.meshed_bridges):
+            return True
+    return False
+
+
+def _built_interfaces(host: Host) -> set[str]:
+    table = host_table(host, ())
+    layers = (name for paths in host.exits.values() for path in paths for name in path.layers)
+    return {*table.links, *layers}
+
+
+def _port_options(host: Host, name: str) -> Mapping[str, Value]:
+    for bridge in host.device.bridges.values():
+        if name in bridge.port_options:
+            return bridge.port_options[name]
+    return {}
+
+
+def _ignored_settings(host: Host, name: str) -> dict[object, Value]:
+    """Return the stored settings of an interface that its replica does not have."""
+    interface = host.tracer.interfaces.get(name)
+    if interface is None:
+        return {}
+    own, as_port = _applied_keys(host, name)
+    settings = interface_settings(host, name)
+    ignored: dict[object, Value] = {key: settings[key] for key in settings.keys() - own}
+    for key, value in _port_options(host, name).items():
+        if key not in as_port:
+            ignored["port", key] = value
+    if name in host.device.routed and host.device.routed[name].vrf:
+        ignored["vrf"] = host.device.routed[name].vrf
+    for vlan, querier in host.device.querier.vlans.items():
+        for key in querier.settings.keys() - host_options.BRIDGE_VLAN.keys():
+            ignored[vlan, key] = querier.settings[key]
+    return ignored
+
+
+def _applied_keys(host: Host, name: str) -> tuple[set[str], set[str]]:
+    """Return the names of the settings that a replica applies to an interface, and to it as a bridge port."""
+    interface, bridges = host.tracer.interfaces[name], host.device.bridges
+    own = {*_STRUCTURAL, *host_options.FLAGS}
+    if name in bridges:
+        own.update(host_options.OVS_BRIDGE if bridges[name].kind == OVS else host_options.BRIDGE)
+    if name in host.meshed_bridges:
+        own.update(host_options.RSTP_BRIDGE)
+    if name in host.device.lags:
+        own.update(
+            host_options.OVS_BOND if interface.is_ovs_bond else (*host_options.BOND, "lacp_rate", "primary")
+        )
+    master = bridges.get(interface.master or name)
+    is_ovs_port = master is not None and master.kind == OVS
+    as_port = {*_STRUCTURAL, *(host_options.OVS_PORT if is_ovs_port else host_options.BRIDGE_PORT)}
+    if interface.master in host.meshed_bridges:
+        as_port.update(host_options.RSTP_PORT)
+    return own, as_port

@@ -1,0 +1,118 @@
+"""Translate the stored settings of a host's interfaces into iproute2 options and Open vSwitch columns.
+
+Each table maps the name of a setting in the site model to the tool's keyword. A replica ignores a setting
+that is missing from these tables, and ``host_coverage`` reports a change to it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+
+from multicast_harness._internal.site.devices import Value
+
+Translation = Mapping[str, tuple[str, Callable[[Value], str]]]
+"""The keyword of each setting, and the function that formats its value."""
+
+_ROUTER_TYPES = ("disabled", "auto", "permanent", "temporary")
+
+
+def _number(value: Value) -> str:
+    return str(int(value))
+
+
+def _centiseconds(value: Value) -> str:
+    return str(round(float(value) * 100))
+
+
+def _on_or_off(value: Value) -> str:
+    return "on" if value else "off"
+
+
+def _router_type(value: Value) -> str:
+    return str(_ROUTER_TYPES.index(str(value)))
+
+
+def _column_value(value: Value) -> str:
+    return str(value).lower() if isinstance(value, bool) else str(value)
+
+
+def _negated(value: Value) -> str:
+    return _column_value(not value)
+
+
+def _other_config(*keys: str) -> Translation:
+    return {key: (f"other_config:{key}", _column_value) for key in keys}
+
+
+_PER_VLAN: Translation = {
+    "snooping": ("mcast_snooping", _number),
+    "querier": ("mcast_querier", _number),
+    "igmp_version": ("mcast_igmp_version", _number),
+    "mld_version": ("mcast_mld_version", _number),
+    "last_member_count": ("mcast_last_member_count", _number),
+    "startup_count": ("mcast_startup_query_count", _number),
+    "query_interval": ("mcast_query_interval", _centiseconds),
+    "max_response": ("mcast_query_response_interval", _centiseconds),
+    "last_member_interval": ("mcast_last_member_interval", _centiseconds),
+    "membership_interval": ("mcast_membership_interval", _centiseconds),
+    "other_querier_interval": ("mcast_querier_interval", _centiseconds),
+    "startup_interval": ("mcast_startup_query_interval", _centiseconds),
+}
+BRIDGE_VLAN: Translation = {
+    **_PER_VLAN,
+    "version": _PER_VLAN["igmp_version"],
+    "interval": _PER_VLAN["query_interval"],
+}
+BRIDGE: Translation = {
+    **_PER_VLAN,
+    "query_use_ifaddr": ("mcast_query_use_ifaddr", _number),
+    "vlan_snooping": ("mcast_vlan_snooping", _number),
+    "router": ("mcast_router", _router_type),
+    "hash_max": ("mcast_hash_max", _number),
+}
+BRIDGE_PORT: Translation = {
+    "router": ("mcast_router", _router_type),
+    "fast_leave": ("mcast_fast_leave", _on_or_off),
+    "flood_unknown": ("mcast_flood", _on_or_off),
+    "multicast_to_unicast": ("mcast_to_unicast", _on_or_off),
+}
+BOND: Translation = {key: (key, str) for key in ("miimon", "xmit_hash_policy", "min_links", "resend_igmp")}
+FLAGS: Translation = {key: (key, _on_or_off) for key in ("multicast", "allmulticast")}
+
+OVS_BRIDGE: Translation = {
+    "snooping": ("mcast_snooping_enable", _column_value),
+    "flood_unknown": ("other_config:mcast-snooping-disable-flood-unregistered", _negated),
+    "membership_interval": ("other_config:mcast-snooping-aging-time", _number),
+    "hash_max": ("other_config:mcast-snooping-table-size", _number),
+}
+OVS_PORT: Translation = {
+    "vlan_mode": ("vlan_mode", str),
+    "lacp": ("lacp", str),
+    "flood_all": ("other_config:mcast-snooping-flood", _column_value),
+    "flood_reports": ("other_config:mcast-snooping-flood-reports", _column_value),
+}
+OVS_BOND: Translation = {
+    **{key: (key, str) for key in ("lacp", "bond_mode", "bond_updelay", "bond_downdelay")},
+    "lacp_rate": ("other_config:lacp-time", str),
+    "primary": ("other_config:bond-primary", str),
+    **_other_config("lacp-fallback-ab"),
+}
+RSTP_BRIDGE: Translation = {
+    "rstp": ("rstp_enable", _column_value),
+    **_other_config("rstp-priority", "rstp-forward-delay", "rstp-max-age"),
+    **_other_config("rstp-transmit-hold-count", "rstp-ageing-time"),
+}
+RSTP_PORT: Translation = {
+    **_other_config("rstp-enable", "rstp-path-cost", "rstp-port-priority", "rstp-port-num"),
+    **_other_config("rstp-port-admin-edge", "rstp-port-auto-edge", "rstp-port-mcheck"),
+}
+
+
+def translate(settings: Mapping[str, Value], translation: Translation) -> dict[str, str]:
+    """Return the keywords and values of those settings that a translation contains."""
+    translated = {}
+    for name, value in settings.items():
+        if name in translation:
+            keyword, format_value = translation[name]
+            translated[keyword] = format_value(value)
+    return translated

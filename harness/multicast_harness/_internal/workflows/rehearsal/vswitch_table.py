@@ -1,0 +1,90 @@
+"""The desired Open vSwitch bridges of a host, and the commands that lead from one set to another."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from multicast_harness._internal.site.ovs_commands import SEPARATOR, VSCTL
+
+Columns = Mapping[str, str]
+"""Database columns, as ``ovs-vsctl set`` spells them. A missing column has its default value."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class VswitchPort:
+    """A port of an Open vSwitch bridge. A port with several interfaces is a bond."""
+
+    bridge: str
+    interfaces: tuple[str, ...]
+    columns: Columns = field(default_factory=dict)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class VswitchTable:
+    """The columns of each Open vSwitch bridge of a host, and the ports of all these bridges."""
+
+    bridges: Mapping[str, Columns] = field(default_factory=dict)
+    ports: Mapping[str, VswitchPort] = field(default_factory=dict)
+
+
+def vswitch_removals(old: VswitchTable, new: VswitchTable, deleted: Collection[str]) -> list[LinuxCommand]:
+    """Return the command that deletes obsolete bridges and ports, or an empty list.
+
+    ``deleted`` names the kernel interfaces that are about to be deleted or created again.
+    """
+    parts = []
+    for name, port in old.ports.items():
+        if port.bridge in new.bridges and not _is_kept(port, new.ports.get(name), deleted):
+            parts.append(("del-port", port.bridge, name))
+    return _transaction([*parts, *(("del-br", name) for name in old.bridges if name not in new.bridges)])
+
+
+def vswitch_additions(old: VswitchTable, new: VswitchTable, deleted: Collection[str]) -> list[LinuxCommand]:
+    """Return the command that adds bridges and ports and changes their columns, or an empty list."""
+    parts: list[tuple[str, ...]] = []
+    for name, columns in new.bridges.items():
+        if name not in old.bridges:
+            parts.append(("add-br", name))
+        parts += _column_changes("Bridge", name, old.bridges.get(name, {}), columns)
+    for name, port in new.ports.items():
+        earlier: Columns = {}
+        if _is_kept(port, old.ports.get(name), deleted):
+            earlier = old.ports[name].columns
+        elif len(port.interfaces) > 1:
+            parts.append(("add-bond", port.bridge, name, *port.interfaces))
+        else:
+            parts.append(("add-port", port.bridge, name))
+        parts += _column_changes("Port", name, earlier, port.columns)
+    return _transaction(parts)
+
+
+def _is_kept(port: VswitchPort, other: VswitchPort | None, deleted: Collection[str]) -> bool:
+    """Return whether two versions of a port differ at most in their columns."""
+    if other is None or any(name in deleted for name in port.interfaces):
+        return False
+    return (port.bridge, port.interfaces) == (other.bridge, other.interfaces)
+
+
+def _column_changes(table: str, record: str, old: Columns, new: Columns) -> Iterator[tuple[str, ...]]:
+    assignments = [f"{column}={value}" for column, value in new.items() if old.get(column) != value]
+    for column in old:
+        if column in new:
+            continue
+        if column.startswith("other_config:"):
+            yield "remove", table, record, *column.split(":")
+        elif column.endswith("_enable"):  # Only optional columns can be cleared.
+            assignments.append(f"{column}=false")
+        elif column.endswith("delay"):
+            assignments.append(f"{column}=0")
+        else:
+            yield "clear", table, record, column
+    if assignments:
+        yield "set", table, record, *assignments
+
+
+def _transaction(parts: Sequence[Sequence[str]]) -> list[LinuxCommand]:
+    """Join some commands, so that the daemon never forwards with only a part of them applied."""
+    words = [word for part in parts for word in (SEPARATOR, *part)]
+    return [command(VSCTL, *words[1:])] if words else []

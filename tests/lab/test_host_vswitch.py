@@ -1,0 +1,81 @@
+"""Hosts whose Open vSwitch is built from /etc/network/interfaces, on the real daemon."""
+
+import json
+
+import pytest
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.record import read
+from multicast_harness._internal.engine.netns.switches import vswitchd
+from multicast_harness._internal.engine.runner.dispatch import Runs
+from multicast_harness._internal.engine.runner.request import RunRequest
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.workflows.rehearsal.host_links import host_table
+from multicast_harness._internal.workflows.rehearsal.links import LinkTable, reconcile
+
+from tests.rehearsed_hosts import ovs_host, parse_host, stanza
+
+pytestmark = [
+    pytest.mark.lab,
+    pytest.mark.usefixtures("kernel"),
+    pytest.mark.skipif(
+        vswitchd.missing() is not None,
+        reason="Open vSwitch is not installed; fix: apt-get install openvswitch-switch",
+    ),
+]
+LINUX = (
+    stanza("bond0", "bond-slaves eno1 eno2", "bond-mode 802.3ad")
+    + stanza("vmbr0", "bridge-ports bond0", "bridge-vlan-aware yes", "bridge-vids 50")
+    + stanza("vmbr0.50", address="10.0.50.2/24")
+)
+STATES = [
+    # The configuration of n2, and whether n1 reaches it.
+    (ovs_host(2), True),
+    (ovs_host(2, tag=51), False),
+    (ovs_host(2, bond="lacp=passive bond_mode=balance-slb"), True),
+    (ovs_host(2, bond="bond_mode=balance-tcp"), False),
+    (LINUX, True),
+    (ovs_host(2), True),
+]
+STEP_S = 10
+
+
+def commands(old: str, new: str) -> list[str]:
+    before = host_table(parse_host(old), {50}) if old else LinkTable()
+    return list(map(str, reconcile(before, host_table(parse_host(new), {50}))))
+
+
+def node(peer: str, text: str) -> dict:
+    nics = {card: {"on": f"{peer}.{card}"} for card in ("eno1", "eno2")}
+    return {"nics": nics, "linux": {"managed": False, "commands": commands("", text)}}
+
+
+def test_daemon_follows_changes_and_starts_again_after_a_reset(tmp_path):
+    timeline = []
+    for number in range(1, len(STATES)):
+        change = commands(STATES[number - 1][0], STATES[number][0])
+        timeline.append({"at": f"{number * STEP_S}s", "linux": {"node": "n2", "commands": change}})
+    crash_s = len(STATES) * STEP_S
+    timeline += [{"at": f"{crash_s}s", "crash": "n2"}, {"at": f"{crash_s + STEP_S}s", "boot": "n2"}]
+    expected = [*(is_reachable for _, is_reachable in STATES), False, True]
+    times_s = [number * STEP_S + 4 for number in range(len(expected))]
+    probe = {"connections": {"n1": "10.0.50.1", "n2": "10.0.50.2"}, "protocol": "tcp", "port": 22}
+    scenario = {
+        "scenario": "Open vSwitch on hosts",
+        "source": "a test",
+        "duration": f"{len(expected) * STEP_S}s",
+        "network": {"nodes": {"n1": node("n2", ovs_host(1)), "n2": node("n1", STATES[0][0])}},
+        "traffic": {"ssh": probe | {"size": 9000, "at": [f"{at_s}s" for at_s in times_s]}},
+        "timeline": timeline,
+        "expect": [{"connects": "ssh", "at": f"{times_s[0]}s"}],
+    }
+    file = tmp_path / "hosts.scenario.yaml"
+    file.write_text(json.dumps(scenario, indent=1))
+    (plan,) = build_all(file)
+
+    with Runs(jobs=1) as runs:
+        runs.submit("run", RunRequest(plan=plan, backend="virtual", parent=tmp_path))
+        outcome = runs.wait("run")
+
+    assert not outcome.fault
+    failed = History(read(outcome.folder), plan).connections.failed
+    assert [not failed("ssh", at_s) for at_s in times_s] == expected
