@@ -15,6 +15,7 @@ from functools import cached_property
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import BridgeVlans, Interface
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import CorosyncVersion
 from multicast_harness._internal.diagnostics.diagnosis.facts import Fact
 from multicast_harness._internal.ingest.bundles import (
     STDIN,
@@ -246,6 +247,12 @@ class Site:
     def host_addresses(self) -> dict[str, str]:
         """The IPv4 address of each lower-case name on which all copies of /etc/hosts agree."""
         return host_addresses(self.inputs.members)
+
+    @cached_property
+    def corosync_versions(self) -> set[int]:
+        """The major versions of corosync that the command output shows."""
+        facts = (fact for reading in self._state.readings for fact in reading.facts)
+        return {fact.major for fact in facts if isinstance(fact, CorosyncVersion)}
 
     @cached_property
     def ceph(self) -> CephConfig | None:

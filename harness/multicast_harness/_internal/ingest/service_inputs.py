@@ -19,7 +19,7 @@ from multicast_harness._internal.ingest.configs.linux.compiled_rules import (
     CompiledRule,
 )
 from multicast_harness._internal.ingest.configs.linux.firewalld import compile_firewalld
-from multicast_harness._internal.ingest.configs.linux.firewalld_files import MAIN_FILE, ConfigFile
+from multicast_harness._internal.ingest.configs.linux.firewalld_files import MAIN_FILE, UNREADABLE, ConfigFile
 from multicast_harness._internal.ingest.configs.linux.firewalld_names import DEFAULT_ZONE
 from multicast_harness._internal.ingest.configs.linux.proxmox_files import Problem
 from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
@@ -172,7 +172,7 @@ def read_text(member: Member) -> str:
     try:
         return member.text().replace("\r\n", "\n")
     except InputFileError:
-        return "unreadable"
+        return UNREADABLE
 
 
 def is_firewalld_table(table: Table) -> bool:

@@ -17,7 +17,7 @@ CEPH = "[global]\npublic_network = 10.44.0.0/24\nms_bind_ipv4 = true\n"
         ({PUBLIC: ZONE.replace(SERVICE, f'{SERVICE}<service name="nfs"/>')}, PASSED, ""),
         ({PUBLIC: ZONE.replace(SERVICE, f'{SERVICE}<service name="nsf"/>')}, UNVERIFIED, f"new/{PUBLIC}:4"),
         ({PUBLIC: ZONE.replace("<forward/>", "<forward/><masquerade/>")}, UNVERIFIED, f"new/{PUBLIC}:4"),
-        ({PUBLIC: ZONE.replace("</zone>", "")}, UNVERIFIED, ""),
+        ({PUBLIC: ZONE.replace("</zone>", "")}, FAILED, ""),
         ({"n1/etc/firewalld/firewalld.conf": "DefaultZone=dmz\n"}, FAILED, ""),
         ({"n1/etc/firewalld/services/ssh.xml": "<service/>"}, FAILED, ""),
         ({"web1/etc/firewalld/zones/public.xml": ZONE}, UNVERIFIED, ""),

@@ -48,7 +48,8 @@ def rank(causes: Sequence[Cause], case: FactIndex) -> tuple[Cause, ...]:
         if is_deferred and firewall is not None and not is_strong(cause):
             cause = replace(cause, score=min(cause.score, firewall))
         # A flow that is dropped fails at once, whereas dropped queries stop it only later.
-        return _order(cause), is_deferred or (bool(case.traffic.flows) and cause.key == "host-firewall-igmp")
+        may_drop_flow = bool(case.traffic.flows) or firewall is not None
+        return _order(cause), is_deferred or (may_drop_flow and cause.key == "host-firewall-igmp")
 
     return tuple(sorted(judged, key=position))
 

@@ -220,6 +220,8 @@ def _explain_compiled(tool: str, source: str, rules: Sequence[CompiledRule], num
     origin = next((line for line in rule.origins if line.file), None)
     if origin is None or rule.is_policy:
         reason = f"no rule of {tool} accepts the packet"
+    elif not origin.text:
+        reason = f"a file of {tool} is invalid"
     else:
         reason = f'"{quote(origin.text)}" drops the packet'
     return Decision(False, reason, origin.file if origin else source, origin.line if origin else 0)

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.analysis.explanation.model import Explanation
+from multicast_harness._internal.analysis.explanation.model import Explanation, HopKind
 from multicast_harness._internal.analysis.explanation.network_state import NetworkState
 from multicast_harness._internal.analysis.explanation.port_faults import access_port
 from multicast_harness._internal.analysis.observations.history import History
@@ -80,6 +80,15 @@ def removed_causes(change: CandidateChange, plan: Plan) -> Keys:
         keys = _PORT_SETTINGS.get(str(place[-1]), ())
         return ("bridge-port-blocked", *keys) if keys and _is_bridge(place, plan) else keys
     return _setting_causes(place, value)
+
+
+def attributed_cause(keys: Keys, known: Sequence[str], trace: Explanation | None) -> str:
+    """Return the cause to which a change is attributed. ``known`` lists the causes that the rules rank."""
+    stop = None if trace is None else trace.stopped_at
+    if stop is not None and stop.kind is HopKind.RECEIVER:
+        # Dropped IGMP stops a datagram at a switch, so it cannot explain one that has reached its receiver.
+        keys = tuple(key for key in keys if key != "host-firewall-igmp") or keys
+    return next((key for key in known if key in keys), keys[0])
 
 
 def _setting_causes(place: Place, value: str) -> Keys:

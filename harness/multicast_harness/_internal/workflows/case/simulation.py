@@ -22,6 +22,7 @@ from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.reporting.case import Reproduction, ReproductionStatus
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.workflows.case.attribution import (
+    attributed_cause,
     blocked_node,
     explained_causes,
     is_host_bridge,
@@ -372,7 +373,7 @@ def _findings(
     has_rival = any(cause.kind.level is Level.CAUSE for cause in reading.assessment.faults)
     trace = None if predicted.failure is None else predicted.failure.explanation
     for keys, sites in repair.causes if repair else explained_causes(trace, predicted.plan):
-        key = next((key for key in known if key in keys), keys[0])
+        key = attributed_cause(keys, known, trace)
         is_new = key not in known
         if key == UNCLASSIFIED and any(other in MODELLED_CAUSES for other in known):
             continue

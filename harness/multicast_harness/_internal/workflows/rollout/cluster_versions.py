@@ -6,7 +6,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import CorosyncVersion
 from multicast_harness._internal.errors import HarnessError, Problem
 from multicast_harness._internal.ingest.cluster_inputs import choose_cluster, identify_nodes
 from multicast_harness._internal.ingest.draft.cluster_networks import parse_ipv4
@@ -40,13 +39,8 @@ def installed_version(site: Site) -> InstalledVersion:
     assert config is not None
     if config.program is Program.CMAN:
         return InstalledVersion(1, is_evident=True, reason="cman runs it")
-    reported: set[int] = set()
-    for member in site.inputs.members:
-        if member.command == "corosync -v":
-            facts = site.parser.output(member).facts
-            reported.update(fact.major for fact in facts if isinstance(fact, CorosyncVersion))
-    if len(reported) == 1:
-        return InstalledVersion(reported.pop(), is_evident=True, reason="corosync -v reports it")
+    if len(site.corosync_versions) == 1:
+        return InstalledVersion(min(site.corosync_versions), is_evident=True, reason="corosync -v reports it")
     if (implied := implied_version(config)) is not None:
         return InstalledVersion(implied, is_evident=True, reason="the file has settings of that version")
     return InstalledVersion(CURRENT_VERSION, is_evident=False, reason="nothing indicates an older version")

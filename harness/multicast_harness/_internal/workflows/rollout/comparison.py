@@ -28,7 +28,7 @@ from multicast_harness._internal.workflows.rollout.delivery_check import (
     measure_delivery,
     one_hour_scenario,
 )
-from multicast_harness._internal.workflows.rollout.networks import Model, Network, freeze
+from multicast_harness._internal.workflows.rollout.network_models import Model, Network, freeze
 from multicast_harness._internal.workflows.rollout.transition import (
     Precaution,
     TransitionResult,
@@ -69,6 +69,10 @@ class Comparison:
     differences: tuple[Difference, ...]
     transition: tuple[TransitionResult, ...]
     responsible: tuple[Culprit, ...] = ()
+    needs_flooding: bool = False
+    """Whether the switch is unknown, and multicast would be lost after the change if that switch snooped."""
+    snooping_risk: str = ""
+    """The harm that the change does only if the unknown switch snoops."""
 
     @property
     def worse(self) -> list[Pair]:
@@ -312,6 +316,7 @@ def _transition(
     )
     if (
         today != planned
+        or not network.simulates_transition
         or network.today.unicast_only
         or not (network.today.workload.is_multicast and network.planned.workload.is_multicast)
     ):

@@ -28,7 +28,6 @@ from multicast_harness._internal.ingest.draft.model import Draft
 from multicast_harness._internal.ingest.file_parser import FileStatus, InputFile
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.plan.fencing_assumptions import DERIVED
-from multicast_harness._internal.secrets import redact
 from multicast_harness._internal.site.neighbours import discover_links
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 from multicast_harness._internal.workflows.rollout.blame import Blame, Culprit
@@ -37,7 +36,6 @@ from multicast_harness._internal.workflows.rollout.cluster_check import (
     ClusterComparison,
     IsRepaired,
 )
-from multicast_harness._internal.workflows.rollout.cluster_versions import version_errors
 from multicast_harness._internal.workflows.rollout.comparison import Comparison, compare
 from multicast_harness._internal.workflows.rollout.config_version import StaleVersion, stale_versions
 from multicast_harness._internal.workflows.rollout.deliberate_moves import DeliberateMoves
@@ -48,13 +46,20 @@ from multicast_harness._internal.workflows.rollout.ignored_changes import ignore
 from multicast_harness._internal.workflows.rollout.inventory import Inventory
 from multicast_harness._internal.workflows.rollout.line_diff import Change, Unverified
 from multicast_harness._internal.workflows.rollout.losses import ConnectivityLoss
+from multicast_harness._internal.workflows.rollout.matched_lags import MatchedLags, find_matched_lags
 from multicast_harness._internal.workflows.rollout.needs_check import (
     NeedOptions,
     NeedsComparison,
     check_needs,
 )
-from multicast_harness._internal.workflows.rollout.networks import Network, Networks
+from multicast_harness._internal.workflows.rollout.network_models import Network
+from multicast_harness._internal.workflows.rollout.networks import Networks
 from multicast_harness._internal.workflows.rollout.pairing import pair_devices
+from multicast_harness._internal.workflows.rollout.rejections import (
+    Rejection,
+    cluster_rejections,
+    firewalld_rejections,
+)
 from multicast_harness._internal.workflows.rollout.simulation_limits import interferes, why_inconclusive
 from multicast_harness._internal.workflows.rollout.site import (
     Deployment,
@@ -68,26 +73,16 @@ from multicast_harness._internal.workflows.rollout.switches.change import is_set
 from multicast_harness._internal.workflows.rollout.switches.comparison import SwitchComparison
 from multicast_harness._internal.workflows.rollout.switches.multicast_settings import is_multicast_change
 from multicast_harness._internal.workflows.rollout.switches.platform_guess import without_platform_guesses
+from multicast_harness._internal.workflows.rollout.unknown_switch import (
+    compare_on_unknown_switch,
+    flooding_assumptions,
+)
 
 _CLUSTER_GUESSES = frozenset(
     {AssumptionCode.CLUSTER_VLAN, AssumptionCode.NODE_PLACEMENT, AssumptionCode.GENERIC_SWITCH}
 )
-_MAX_SIMULATIONS, _MAX_PARSES = 20, 200
-"""The limits on the search for the changed lines that cause a failure.
-
-The search tries partly reverted configurations. The first value limits the trials that need a simulation, and
-the second limits the trials that only need parsing.
-"""
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Rejection:
-    """A new file that the software for which it is written would not accept."""
-
-    title: str = "Cluster configuration"
-    reason: str
-    responsible: tuple[Culprit, ...]
-    consequence: str = "the cluster would not start with the new configuration"
+_MAX_SIMULATIONS = 20
+"""The limit on the partly reverted configurations that are simulated to find the responsible lines."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -153,6 +148,8 @@ class ChangeCheck:
         """The networks that the configuration change affects and that must therefore be simulated."""
         has_rules = any(old or new for old, new in self._pairing.firewalls)
         changes = (change for pair in self._hosts for change in pair.changes)
+        if not self._options.simulates_networks:
+            return ()
         if self._is_invented and not (has_rules or any(map(cluster_lines.is_snooping_change, changes))):
             return ()
         found = self._networks
@@ -163,7 +160,11 @@ class ChangeCheck:
         of_cluster = () if self._skips_links else (*filter(None, [cluster]), *others)
         networks = (*of_cluster, *found.others(groups))
         return tuple(
-            replace(simulation, evaluates_connectivity=self._is_decisive(network))
+            replace(
+                simulation,
+                evaluates_connectivity=self._is_decisive(network),
+                simulates_transition=self._options.checks_order,
+            )
             for network in networks
             for simulation in network.simulations(
                 has_ipv6_cluster=network.is_cluster and self._is_ipv6_cluster
@@ -209,6 +210,8 @@ class ChangeCheck:
                 unverified += self._report_unverified(reason)
                 continue
             comparisons.append(comparison)
+            if comparison.snooping_risk:
+                unverified += self._report_unverified(comparison.snooping_risk)
             if self._simulated_lines and not comparison.worse and (limit := self._inconclusive(comparison)):
                 unverified += self._report_unverified(f"{where} {limit}")
         cluster = None
@@ -220,6 +223,7 @@ class ChangeCheck:
             *self._unverified_lines(comparisons, cluster),
             *self._cluster_findings(comparisons, cluster),
             *self._obstructed_changes(),
+            *flooding_assumptions(comparisons, self._planned.hosts),
             *(stale.finding for stale in self._stale_versions if not stale.is_refused),
         ]
         needs = None
@@ -317,9 +321,11 @@ class ChangeCheck:
 
         If the change causes a regression, also find the responsible configuration lines.
         """
-        comparison = compare(network, campaign, on_progress, self._cluster_traffic(network))
+        simulate = compare if self._switches else compare_on_unknown_switch
+        comparison = simulate(network, campaign, on_progress, self._cluster_traffic(network))
         if not comparison.worse:
             return comparison
+        network = comparison.network
         names = {switch.name for switch in network.today.draft.switches}
         sources = {
             side.ledger.source
@@ -355,30 +361,13 @@ class ChangeCheck:
         }
 
     def _rejections(self) -> Iterator[Rejection]:
-        for file in self._new if self._today.cluster else ():
-            if isinstance(file.error, ScenarioError):
-                reason = redact(str(file.error.problems[0]))
-                yield Rejection(reason=reason, responsible=self._blame_rejection(file.name))
-        for problem in version_errors(self._before, self._after):
-            culprit = Culprit(file=str(problem.file), line=problem.line, change="")
-            yield Rejection(reason=problem.message, responsible=(culprit,))
-        for found in (stale.finding for stale in self._stale_versions if stale.is_refused):
-            yield Rejection(
-                reason=found.reason,
-                responsible=(Culprit(file=found.file, line=found.line, change="changed", text=found.text),),
-                consequence="the new cluster configuration has a lower config_version than the current one",
-            )
+        if self._today.cluster:
+            yield from cluster_rejections(self._before, self._after, self._stale_versions, self._blame)
+        yield from firewalld_rejections(self._before, self._after)
 
     @cached_property
     def _stale_versions(self) -> tuple[StaleVersion, ...]:
         return tuple(stale_versions(self._old, self._new))
-
-    def _blame_rejection(self, name: str) -> tuple[Culprit, ...]:
-        return self._blame.find(
-            lambda files: not any(file.status is FileStatus.INVALID for file in files if file.name == name),
-            lambda file: file.name == name,
-            _MAX_PARSES,
-        )
 
     # --- the networks ---------------------------------------------------------------------------------------
 
@@ -497,8 +486,16 @@ class ChangeCheck:
     @cached_property
     def _switch_comparison(self) -> SwitchComparison:
         return SwitchComparison(
-            self._switches, self._planned, self._inventory, self._networks.planned_cluster
+            self._switches,
+            self._planned,
+            self._inventory,
+            self._networks.planned_cluster,
+            self._matched_lags.members,
         )
+
+    @cached_property
+    def _matched_lags(self) -> MatchedLags:
+        return MatchedLags() if self.needs is None else find_matched_lags(self.needs.new)
 
     def _unverified_lines(
         self, comparisons: Sequence[Comparison], cluster: ClusterComparison | None
@@ -509,7 +506,12 @@ class ChangeCheck:
         yield from self._switch_comparison.new_switch_findings(self._pairing.new_switches)
         sites = self._before, self._after
         yield from host_findings(
-            self._pairing.devices, sites, inventory, has_workload=has_workload, cluster=cluster
+            self._pairing.devices,
+            sites,
+            inventory,
+            has_workload=has_workload,
+            cluster=cluster,
+            matched_bonds=self._matched_lags.bonds,
         )
         nodes = inventory.node_addresses if self._today.cluster else None
         for old, new in self._pairing.firewalls:
@@ -522,7 +524,7 @@ class ChangeCheck:
         change.
         """
         cluster = next((found for found in comparisons if found.network.is_cluster), None)
-        if cluster is None or cluster.is_blind or self._inventory.is_routed:
+        if cluster is None or cluster.is_blind or cluster.needs_flooding or self._inventory.is_routed:
             return False
         if not cluster.network.evaluates_connectivity:
             return False  # a filter that disconnects the nodes would go unnoticed

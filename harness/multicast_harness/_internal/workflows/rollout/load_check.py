@@ -23,9 +23,10 @@ from multicast_harness._internal.ingest.rule_files import rule_files
 from multicast_harness._internal.net.sockets.platform import is_linux
 from multicast_harness._internal.site.rule_files import LoadError, Requirement, RuleFile
 from multicast_harness._internal.workflows.rollout.blame import Culprit
-from multicast_harness._internal.workflows.rollout.gate import Rejection, Result
+from multicast_harness._internal.workflows.rollout.gate import Result
 from multicast_harness._internal.workflows.rollout.line_diff import Unverified
 from multicast_harness._internal.workflows.rollout.pairing import pair_files
+from multicast_harness._internal.workflows.rollout.rejections import Rejection
 
 Loader = Callable[[RuleFile], Sequence[LoadError]]
 """A function that returns the errors of a rule file. It can raise HostError and LabError."""

@@ -37,13 +37,15 @@ class NeedOptions:
     """The user's additions to the needs, and the needs to leave out.
 
     With ``require_healthy``, the cluster's multicast is simulated even if the change does not affect it.
-    Without ``checks_order``, the caller checks the order of the steps.
+    Without ``checks_order``, the caller checks the order of the steps, and the loss while they are applied.
+    Without ``simulates_networks``, the caller also finds the lasting loss of multicast.
     """
 
     flows: Sequence[NamedFlow] = ()
     ignored: Sequence[str] = ()
     require_healthy: bool = False
     checks_order: bool = True
+    simulates_networks: bool = True
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Hashable, Iterator, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from functools import cached_property
 from ipaddress import IPv4Interface, IPv4Network
 
@@ -20,10 +20,8 @@ from multicast_harness._internal.ingest.draft.model import (
     DraftLink,
     DraftNode,
     DraftSwitch,
-    ScenarioValue,
 )
 from multicast_harness._internal.ingest.draft.port_usage import Interface, interfaces
-from multicast_harness._internal.scenario.profiles import Profile
 from multicast_harness._internal.site.devices import STANDARD_MTU
 from multicast_harness._internal.site.names import to_scenario_name
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
@@ -31,129 +29,12 @@ from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
 from multicast_harness._internal.workflows.rollout.grouping import Grouping, Host, Sample
 from multicast_harness._internal.workflows.rollout.hosts.departures import departed_nodes
 from multicast_harness._internal.workflows.rollout.inventory import Inventory
-from multicast_harness._internal.workflows.rollout.site import Deployment, OtherLink
-from multicast_harness._internal.workflows.rollout.workload import IPV6_WORKLOAD, Workload, workload_of
+from multicast_harness._internal.workflows.rollout.network_models import Model, Network, as_mapping, freeze
+from multicast_harness._internal.workflows.rollout.site import Deployment
+from multicast_harness._internal.workflows.rollout.workload import Workload, workload_of
 
 _ADDRESS = re.compile(r"\d+(?:\.\d+){3}")
 _DEFAULT_SUBNET = "10.77.0.0/16"
-_NOT_SETTINGS = frozenset({"lines", "line", "name"})
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Model:
-    """A network and its traffic, either before or after a configuration change.
-
-    ``departed`` maps each host that is missing from the network to the reason. ``outage`` explains packet
-    loss whose cause is not evident from the configurations.
-    """
-
-    draft: Draft
-    workload: Workload
-    departed: Mapping[str, str] = field(default_factory=dict)
-    outage: str = ""
-    unicast_only: frozenset[str] = frozenset()
-    profiles: Mapping[str, Profile] = field(default_factory=dict)
-    """The profiles to simulate in place of those that the draft names."""
-
-    def with_ipv6_traffic(self) -> Model:
-        """Return the network with IPv6 multicast between all hosts, which neighbour discovery requires."""
-        return replace(self, workload=IPV6_WORKLOAD, unicast_only=frozenset())
-
-    @property
-    def settings(self) -> Hashable:
-        """A hashable summary of all network and traffic settings that determine the result of a
-        simulation.
-        """
-        draft = self.draft
-        return (
-            tuple((switch.name, freeze(switch.settings), freeze(switch.bond)) for switch in draft.switches),
-            tuple(repr(replace(node, why="")) for node in draft.nodes),
-            tuple(replace(link, why="") for link in draft.links),
-            self.workload,
-        )
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Network:
-    """A network to simulate, in its states before and after the change.
-
-    The network represents all VLANs in ``vlans``, which have identical settings.
-    """
-
-    vlans: tuple[int, ...]
-    sample: Sample
-    today: Model
-    planned: Model
-    is_cluster: bool = False
-    link: OtherLink | None = None
-    """The additional corosync link that this network carries. None for the first link and other VLANs."""
-    evaluates_connectivity: bool = True
-    """Whether a pair of hosts that is disconnected in the simulation counts as a regression.
-
-    It does not count if the positions of the hosts are invented or guessed, and the comparison of
-    reachability covers a removal in the VLAN.
-    """
-    simulates_restarts: bool = True
-
-    @property
-    def is_ipv6(self) -> bool:
-        """Whether the network is simulated with IPv6 multicast."""
-        return self.today.workload.is_ipv6
-
-    def simulations(self, *, has_ipv6_cluster: bool) -> Iterator[Network]:
-        """Yield this network, and then the same network with IPv6 multicast if that needs a simulation.
-
-        It does if the MLD settings change or the cluster uses IPv6. Slow recovery after a switch restart
-        matters only to such a cluster.
-        """
-        yield self
-        today, planned = self.today.with_ipv6_traffic(), self.planned.with_ipv6_traffic()
-        if has_ipv6_cluster or self._snooping_settings(today) != self._snooping_settings(planned):
-            yield replace(self, today=today, planned=planned, simulates_restarts=has_ipv6_cluster)
-
-    @property
-    def loses_querier(self) -> bool:
-        """Whether the configuration change removes the network's last querier."""
-        return bool(self._queriers(self.today)) and not self._queriers(self.planned)
-
-    @property
-    def guessed_link(self) -> DraftLink | None:
-        """A guessed link over which a switch without a querier may receive queries after the change."""
-        queriers = self._queriers(self.planned)
-        guesses = (
-            link
-            for link in self.planned.draft.links
-            if not link.why and self.sample.switches.issuperset(link.between)
-        )
-        return next((link for link in guesses if queriers and not queriers.issuperset(link.between)), None)
-
-    def _queriers(self, model: Model) -> set[str]:
-        return {name for name, settings in self._snooping_settings(model).items() if settings.get("querier")}
-
-    def _snooping_settings(self, model: Model) -> dict[str, Mapping[str, ScenarioValue]]:
-        """Return each switch's settings in the simulated VLAN: those of MLD if the traffic is IPv6."""
-        found: dict[str, Mapping[str, ScenarioValue]] = {}
-        for switch in model.draft.switches:
-            general, own = (
-                switch.settings,
-                _mapping(_mapping(switch.settings.get("vlans")).get(str(self.vlans[0]))),
-            )
-            if model.workload.is_ipv6:
-                general, own = _mapping(general.get("mld")), _mapping(own.get("mld"))
-            if general or own:
-                found[switch.name] = {**general, **own}
-        return found
-
-
-def freeze(value: ScenarioValue | None) -> Hashable:
-    """Return scenario settings in a form that can be hashed, without names and source lines."""
-    if isinstance(value, Mapping):
-        return frozenset((key, freeze(item)) for key, item in value.items() if key not in _NOT_SETTINGS)
-    return tuple(map(freeze, value)) if isinstance(value, tuple) else value
-
-
-def _mapping(value: ScenarioValue | None) -> Mapping[str, ScenarioValue]:
-    return value if isinstance(value, Mapping) else {}
 
 
 class Networks:
@@ -263,6 +144,7 @@ class Networks:
         site = site if has_filters else site.with_filters_of(self._today)
         whole = site.draft(cabled.vlan, cabled, self._hosts_of(vlan, network.sample))
         model = self._model(site, whole, network.sample, is_cluster=network.is_cluster, vlan=vlan)
+        model = model.without_invented_snooping() if network.is_flooded else model
         return model.with_ipv6_traffic() if network.is_ipv6 else model
 
     # --- slicing --------------------------------------------------------------------------------------------
@@ -364,7 +246,7 @@ class Networks:
 
         def trimmed(switch: DraftSwitch) -> DraftSwitch:
             settings = dict(switch.settings)
-            ports = {name: _mapping(port) for name, port in _mapping(settings.get("ports")).items()}
+            ports = {name: as_mapping(port) for name, port in as_mapping(settings.get("ports")).items()}
             if self._is_bridge(switch) or not ports:
                 return switch
             others = repr({key: value for key, value in settings.items() if key != "ports"})
@@ -375,7 +257,7 @@ class Networks:
                 if any((switch.name, part) in used or repr(part) in others for part in group):
                     kept |= group
             settings["ports"] = {name: port for name, port in ports.items() if name in kept}
-            vlans = {key: _mapping(entry) for key, entry in _mapping(settings.get("vlans")).items()}
+            vlans = {key: as_mapping(entry) for key, entry in as_mapping(settings.get("vlans")).items()}
             if vlans and not self.shares_queriers:
                 needed = {vlan, *(node.vlan for node in draft.nodes), *(link.vlan for link in draft.links)}
                 needed |= {number for link in draft.links for number in link.vlans or ()}
@@ -383,7 +265,7 @@ class Networks:
                 related |= {
                     str(ports[name].get(key)) for name in kept & ports.keys() for key in ("vlan", "native")
                 }
-                related |= {str(_mapping(entry.get("private")).get("primary")) for entry in vlans.values()}
+                related |= {str(as_mapping(entry.get("private")).get("primary")) for entry in vlans.values()}
                 settings["vlans"] = {key: entry for key, entry in vlans.items() if key in related} or vlans
             return replace(switch, settings=settings)
 
@@ -478,7 +360,8 @@ class Networks:
                 (switch, port) in self._link_ports and not old.is_trunk
             ):
                 continue
-            elif stays:
+            # An invented host cannot show whether the real one gets a bond when its port joins a LAG.
+            elif stays and new is not None and not new.port.lag:
                 name = self._add(vlan, self._stand_in(switch, old, vlan))
                 yield Host(name=name, switch=switch, port=port)
 
@@ -592,7 +475,7 @@ def _passes(bridge: DraftSwitch, vlan: int) -> bool:
     """Return whether a host bridge carries a VLAN's tagged frames on its uplink."""
     if bridge.settings.get("vlan_aware") is False:
         return True
-    for port in map(_mapping, _mapping(bridge.settings.get("ports")).values()):
+    for port in map(as_mapping, as_mapping(bridge.settings.get("ports")).values()):
         allowed = port.get("vlans", "all")
         text = ",".join(map(str, allowed)) if isinstance(allowed, tuple) else str(allowed)
         if port.get("mode") == "trunk" and (text == "all" or vlan in (listed_vlans(text) or ())):

@@ -21,7 +21,7 @@ from multicast_harness._internal.workflows.rollout.line_diff import Unverified
 from multicast_harness._internal.workflows.rollout.losses import ConnectivityLoss, IntendedLoss, is_intended
 from multicast_harness._internal.workflows.rollout.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.rollout.needs_check import NeedChange
-from multicast_harness._internal.workflows.rollout.networks import Network
+from multicast_harness._internal.workflows.rollout.network_models import Network
 
 _MAX_RESPONSIBLE = 10
 _NEEDS = "Needs of the cluster"
@@ -270,7 +270,14 @@ class ChangeReport:
             others = f" (and {len(more)} more)" if more else ""
             option = f"--accept-loss {shlex.quote(first.selector)}"
             return f"FAILED: {first.reason}{others}; if this is intended, accept it with {option}"
-        return self._unverified_verdict() or self._passed_verdict()
+        return self._unverified_verdict() or self._passed_verdict() + self._condition
+
+    @property
+    def _condition(self) -> str:
+        """The clause that restricts a pass on an unknown switch, or an empty string."""
+        if any(found.needs_flooding for found in self.result.comparisons):
+            return "; this assumes that the switch, which is not in the input, does not snoop"
+        return ""
 
     def _unverified_verdict(self) -> str:
         if self.unverified:

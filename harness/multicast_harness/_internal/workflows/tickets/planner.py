@@ -24,7 +24,7 @@ from multicast_harness._internal.ingest.tickets.routeros import RouterOsEditor
 from multicast_harness._internal.ingest.tickets.status import Outcome
 from multicast_harness._internal.workflows.rollout.blame import Culprit
 from multicast_harness._internal.workflows.rollout.gate import Result
-from multicast_harness._internal.workflows.rollout.networks import Network
+from multicast_harness._internal.workflows.rollout.network_models import Network
 from multicast_harness._internal.workflows.rollout.snapshot_files import read_file
 
 Check = Callable[[Site, Site], Result]

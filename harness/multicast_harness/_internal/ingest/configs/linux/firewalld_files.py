@@ -11,6 +11,8 @@ from xml.parsers import expat
 from multicast_harness._internal.ingest.configs.linux.proxmox_files import SourceLine
 
 MAIN_FILE = "firewalld.conf"
+UNREADABLE = "unreadable"
+"""The text that stands for a file that cannot be read."""
 _FREE_TEXT = frozenset({"short", "description"})
 _MAX_DEPTH = 8
 
@@ -29,6 +31,10 @@ class InvalidFileError(Exception):
     def __init__(self, reason: str, line: int) -> None:
         super().__init__(reason)
         self.line = line
+
+
+class XmlSyntaxError(InvalidFileError):
+    """Raised for a file that is not well-formed XML, which no version of firewalld loads."""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -102,10 +108,20 @@ def parse_file(file: ConfigFile) -> Element:
     try:
         parser.Parse(file.text, True)
     except expat.ExpatError as error:
-        raise InvalidFileError(f"the XML is invalid: {expat.ErrorString(error.code)}", error.lineno) from None
+        raise XmlSyntaxError(f"the XML is invalid: {expat.ErrorString(error.code)}", error.lineno) from None
     except ValueError:
         raise InvalidFileError("the encoding is invalid", 1) from None
     return next(iter(path[0].children), path[0])
+
+
+def find_syntax_error(file: ConfigFile) -> XmlSyntaxError | None:
+    """Return the error if a file has been read and is not well-formed XML, and None otherwise."""
+    try:
+        parse_file(file)
+    except InvalidFileError as error:
+        if isinstance(error, XmlSyntaxError) and file.text != UNREADABLE:
+            return error
+    return None
 
 
 def _settings(file: ConfigFile) -> Iterator[Element]:

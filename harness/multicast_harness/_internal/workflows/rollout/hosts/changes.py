@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 
@@ -63,11 +63,13 @@ def host_findings(
     *,
     has_workload: bool,
     cluster: ClusterComparison | None,
+    matched_bonds: Collection[tuple[str, str]],
 ) -> Iterator[Finding]:
     """Yield the losses, the unverified changes and the assumptions for all devices except switches.
 
     ``sites`` holds the old and the new input. ``has_workload`` is true if both versions were simulated with
-    the cluster's real traffic, and ``cluster`` is the result of simulating corosync itself.
+    the cluster's real traffic, and ``cluster`` is the result of simulating corosync itself. ``matched_bonds``
+    holds the file and the name of each new bond whose switch ports are known to match it.
     """
     yield from proxmox_firewall_findings(*sites)
     yield from firewalld_findings(*sites, inventory.node_addresses if sites[0].cluster else None)
@@ -96,7 +98,10 @@ def host_findings(
         name = next(iter(possible_host_names(pair.old)), UNNAMED_HOST)
         host = _HostChange(pair, sources[id(pair.old)], sources[id(pair.new)])
         site = replace(
-            _surroundings(name, pair, pairs, inventory), firewall_words=firewall_words, vnets=vnets
+            _surroundings(name, pair, pairs, inventory),
+            firewall_words=firewall_words,
+            vnets=vnets,
+            matched_bonds={bond for file, bond in matched_bonds if file == pair.new.ledger.source},
         )
         yield from host.findings(changes, site, is_routed=inventory.is_routed)
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from multicast_harness._internal.ingest.configs.linux.firewalld import compile_firewalld
+from multicast_harness._internal.ingest.configs.linux.firewalld_files import find_syntax_error
 from multicast_harness._internal.ingest.draft.nodes import known_nodes
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.service_inputs import FirewalldFolder, firewalld_guess
@@ -30,6 +31,10 @@ def firewalld_findings(old: Site, new: Site, nodes: tuple[str, ...] | None) -> I
         old_zones, zones = was.zones(old.hosts), folder.zones(new.hosts)
         if old_zones == zones and _contents(was) == _contents(folder):
             continue
+        if any(
+            find_syntax_error(file) and (file.item, file.text) not in _contents(was) for file in folder.files
+        ):
+            continue  # The change check rejects the file.
         firewalls = compile_firewalld(was.files, old_zones), compile_firewalld(folder.files, zones)
         name = folder.owner(known_nodes(new.hosts, new.cluster)) or folder.host or "the host"
         yield from changed_problems(*(firewall.problems for firewall in firewalls))

@@ -111,6 +111,8 @@ class Surroundings:
     """The VLANs that the switch port of each card carries before the change, if that port is known."""
     disabled_cards: Collection[str] = ()
     """The cards whose switch port may be shut down."""
+    matched_bonds: Collection[str] = ()
+    """The bonds whose switch ports form a matching LAG after the change."""
 
     def carries(self, attachment: Attachment) -> bool:
         """Return whether the switch may accept the frames of an attachment."""
@@ -402,6 +404,7 @@ class HostComparison:
                 keys.discard("filters_vlans")
             if name in self._site.simulated_bridges:
                 keys -= _SIMULATED
+            keys -= {"mode"} if new_name in self._site.matched_bonds else set()
             for key in sorted(keys):
                 effect = EFFECTS.get(key, SettingEffect())
                 if not effect.is_safe(old.get(key), new.get(key)):

@@ -8,6 +8,7 @@ from ipaddress import IPv4Interface, IPv6Interface, ip_interface, ip_network
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import ArgumentError
+from multicast_harness._internal.ingest.configs.linux.firewalld_files import find_syntax_error
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.fencing import guess_fencing, has_proxmox_bridge
 from multicast_harness._internal.ingest.draft.hosts.uplinks import possible_host_names
@@ -140,12 +141,18 @@ class _Resolver:
         own, base = (self._firewalls(each, list(hosts)) for each in (site, old))
         is_partial = index > 1
         running = dict.fromkeys(cluster_nodes(config), config)
+        firewalls = {}
+        for name in hosts:
+            files = own.of(name)
+            # The change check rejects a malformed file, so the host keeps its rules.
+            is_rejected = files is not None and any(map(find_syntax_error, files.firewalld))
+            firewalls[name] = base.of(name) if is_rejected or (is_partial and files is None) else files
         return SiteState(
             setting=setting,
             hosts=hosts,
             switches=switches,
             cables={},
-            firewalls={name: own.of(name) or (base.of(name) if is_partial else None) for name in hosts},
+            firewalls=firewalls,
             shared_firewall=own.shared or (base.shared if is_partial else None),
             ceph=site.ceph or old.ceph,
             shared_addresses=tuple(self._shared_addresses(site)) or tuple(self._shared_addresses(old)),

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import cached_property
 from ipaddress import IPv4Network
@@ -43,6 +43,7 @@ class SwitchComparison:
     """Finds the paths that a change to the switches removes, and the differences that cannot be evaluated.
 
     ``planned_cluster`` is the draft of the cluster after the change, which shows the cables that are moved.
+    ``matched_members`` holds the members of the LAGs that match a known bond after the change.
     """
 
     def __init__(
@@ -51,6 +52,7 @@ class SwitchComparison:
         planned: Deployment,
         inventory: Inventory,
         planned_cluster: Draft,
+        matched_members: Collection[End] = (),
     ) -> None:
         self._inventory = inventory
         devices = planned.devices
@@ -58,7 +60,7 @@ class SwitchComparison:
             name: SwitchChange(name=name, pair=pair, new=devices[name], inventory=inventory)
             for name, pair in pairs.items()
         }
-        self._lags = LagChanges(self._switches, inventory, planned.hosts)
+        self._lags = LagChanges(self._switches, inventory, planned.hosts, matched_members)
         self._reachability = Reachability(
             self._switches, inventory, _moves(inventory.cluster, planned_cluster), self._lags
         )

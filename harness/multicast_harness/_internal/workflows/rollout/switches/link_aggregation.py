@@ -37,12 +37,18 @@ class _Mtu:
 class LagChanges:
     """The LAGs and MLAGs of all switches before and after a change.
 
-    A leg is the LAG on one switch of an MLAG pair. ``hosts`` holds the hosts after the change.
+    A leg is the LAG on one switch of an MLAG pair. ``hosts`` holds the hosts after the change, and
+    ``matched_members`` the members of the LAGs that match their bonds.
     """
 
     def __init__(
-        self, switches: Mapping[str, SwitchChange], inventory: Inventory, hosts: Sequence[Configuration]
+        self,
+        switches: Mapping[str, SwitchChange],
+        inventory: Inventory,
+        hosts: Sequence[Configuration],
+        matched_members: Collection[End],
     ) -> None:
+        self.matched_members = matched_members
         self._switches, self._inventory = switches, inventory
         self._hosts = [HostPorts(host, inventory) for host in hosts]
 

@@ -124,6 +124,8 @@ def _aggregation(switch: SwitchChange, before: Port, after: Port, lags: LagChang
             reason, keys = f"the settings of {name} no longer match its LAG", differing
     elif (before.mlag, before.is_peer_link) != (after.mlag, after.is_peer_link):
         reason, keys = f"the MLAG settings of {name} change", ("mlag", "is_peer_link")
+    elif (switch.name, name) in lags.matched_members:
+        return
     elif far is None and after.lag and is_enabled(switch.new_ports, name):
         reason = f"{name} joins a LAG, so the device behind it must use link aggregation too"
     elif far is None and before.lacp != after.lacp == "passive":
