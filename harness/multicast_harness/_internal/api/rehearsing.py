@@ -17,9 +17,12 @@ from multicast_harness._internal.api.scenarios import FilePath
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.ingest.bundles import InputFileError
-from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.workflows.rehearsal.coverage import without_applied
 from multicast_harness._internal.workflows.rehearsal.given_steps import read_steps
+from multicast_harness._internal.workflows.rehearsal.intermediate_states import (
+    IntermediateState,
+    reject_idle_steps,
+)
 from multicast_harness._internal.workflows.rehearsal.runbook import Rehearsal
 from multicast_harness._internal.workflows.rehearsal.workflow import Request, run_rehearsal
 from multicast_harness._internal.workflows.rollout.cluster_versions import NoClusterError
@@ -68,7 +71,7 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
         if not path.exists():
             raise ArgumentError(parameter, f"{path} does not exist")
     check_fencing(fencing)
-    options = replace(need_options(flows, ignore_needs, require_healthy=False), checks_order=False)
+    options = replace(need_options(flows, ignore_needs, require_healthy=True), checks_order=False)
     intended = tuple(map(IntendedLoss.parse, as_strings(accept_loss)))
     acceptances = [parse_acceptance(text, before, after, ()) for text in as_strings(accept)]
     lines = read_steps(None if steps is None else Path(steps), as_strings(step))
@@ -77,9 +80,8 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     folders = {name: path for line in lines for name, path in line.sources.items()}
 
     sites = read_snapshots(before, after, lambda name: on_progress(f"reading {name}"))
-    further = [load_site([path]) for path in folders.values()]
-    for site in further:
-        site.check()
+    intermediate = [IntermediateState.read(before, path) for path in folders.values()]
+    further = [state.site for state in intermediate]
     members = (member for site in (*sites, *further) for member in site.given)
     on_inputs([*([] if steps is None else [Path(steps)]), *(Path(member.name) for member in members)])
     for file in sites[1].files:
@@ -90,17 +92,25 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     except NoClusterError as error:
         raise InputFileError(f"{error}; mcast check-change can still compare the files") from error
 
+    states = dict(zip(folders, versions.states[2:], strict=True))
+    reject_idle_steps(lines, versions.states[0], versions.states[1], states)
+
     on_progress("checking the new state")
+    load = load_in_namespace if lab else decline_to_load
     check = ChangeCheck(*sites, fencing=fencing, needs=options)
     assert check.needs is not None
     result = check.run(Batch(), lambda _, text: on_progress(f"checking the new state, {text}"))
-    result = check_loading(result, *sites, load_in_namespace if lab else decline_to_load)
+    result = check_loading(result, *sites, load)
     result = without_applied(result, sites, versions.states)
+    for name, state in zip(folders, intermediate, strict=True):
+        on_progress(f"checking {name}")
+        result = state.add_findings(result, (versions.states[0], states[name]), load)
+    end_state = apply_acceptances(result, acceptances, intended, accept_degraded=accept_degraded)
     request = Request(
         versions=versions,
-        folders=dict(zip(folders, versions.states[2:], strict=True)),
+        folders=states,
         steps=lines,
-        end_state=apply_acceptances(result, acceptances, intended, accept_degraded=accept_degraded),
+        end_state=replace(end_state, requires_healthy=True),
         source=check.needs.source,
         has_archives=any(site.inputs.snapshots for site in sites),
         rollback=rollback,

@@ -29,8 +29,13 @@ from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput
 from multicast_harness._internal.ingest.outputs.base.records import Record, records
 
-CLUSTER_FILES = ("/etc/corosync/corosync.conf", "/etc/pve/corosync.conf", "/etc/cluster/cluster.conf")
-"""The cluster configuration paths in order of preference. Proxmox VE copies its file to the first path."""
+CLUSTER_FILES = (
+    "/etc/corosync/corosync.conf",
+    "/etc/pve/corosync.conf",
+    "/etc/cluster/cluster.conf",
+    "/etc/pve/cluster.conf",
+)
+"""The cluster configuration paths in order of preference. Proxmox VE copies its files out of /etc/pve."""
 _RUNNING_STATE = "running state"
 _NETWORK_FILE = re.compile(r"/(?:network/|netplan/|system-connections/|network-scripts/)(?!ifcfg-lo$)")
 _STATE = re.compile(

@@ -106,6 +106,8 @@ class Site:
     """The multicast flows that the user specified."""
     measured: Mapping[str, MeasuredSwitch] = field(default_factory=dict)
     """The measured profiles that the user specified, keyed by switch name."""
+    file_keys: Mapping[str, str] = field(default_factory=dict)
+    """For a comparison, the key of each file that replaces a file with another name."""
 
     def outputs(self, on_progress: Callable[[str], None] = lambda _: None) -> Material:
         """Return the facts in all files. Raises InputFileError if a named file cannot be read."""

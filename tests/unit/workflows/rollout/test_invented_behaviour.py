@@ -1,10 +1,11 @@
 """A host or a switch behaviour that the change check invents is never the only reason for a failure."""
 
+import json
 from pathlib import Path
 
 import pytest
-from multicast_harness import diagnose
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.cli import execute
 from multicast_harness._internal.errors import ExitCode
 
 NUMBERS = (1, 2)
@@ -105,12 +106,13 @@ def test_move_to_a_lag_passes_only_if_the_bonds_match(check_hosts, hosts, lag_mo
 
 
 @pytest.mark.slow
-def test_diagnosis_ranks_dropped_datagrams_before_dropped_igmp(tmp_path, monkeypatch):
+def test_diagnosis_ranks_dropped_datagrams_before_dropped_igmp(tmp_path, monkeypatch, capsys):
     monkeypatch.chdir(tmp_path)
     for name, text in (cluster("udp") | bridges() | firewalls("")).items():
         Path("site", name).parent.mkdir(parents=True, exist_ok=True)
         Path("site", name).write_text(text, encoding="utf-8")
 
-    keys = [cause["key"] for cause in diagnose(["site"], lab=False).as_data()["causes"]]
+    execute(["diagnose", "site", "--no-lab", "--json"])
 
-    assert keys.index("host-firewall-cluster-port") < keys.index("host-firewall-igmp")
+    keys = [cause["key"] for cause in json.loads(capsys.readouterr().out)["causes"]]
+    assert keys[:2] == ["host-firewall-multicast", "host-firewall-igmp"]

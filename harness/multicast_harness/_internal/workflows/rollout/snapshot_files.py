@@ -31,7 +31,10 @@ from multicast_harness._internal.ingest.draft.hosts.uplinks import is_host, name
 from multicast_harness._internal.ingest.file_parser import FileParser, FileStatus, InputFile, digest_of
 from multicast_harness._internal.ingest.host_inputs import network_files
 from multicast_harness._internal.ingest.load import Site, load_site
+from multicast_harness._internal.workflows.rollout.edited_archives import apply_edits, unchanged_outputs
+from multicast_harness._internal.workflows.rollout.file_keys import file_key
 from multicast_harness._internal.workflows.rollout.line_diff import Unverified
+from multicast_harness._internal.workflows.rollout.partial_site import complete_site
 from multicast_harness._internal.workflows.rollout.unevaluated import (
     is_compared_separately,
     is_sysctl,
@@ -53,13 +56,20 @@ _Entries = dict[str, Member | InputFile]
 
 
 def read_snapshots(
-    old: Path, new: Path, on_progress: Callable[[str], None] = lambda _: None
+    old: Path, new: Path, on_progress: Callable[[str], None] = lambda _: None, *, is_partial: bool = False
 ) -> tuple[Site, Site]:
     """Load the sites from before and after a change, and give both versions of a file the same name.
 
-    An unchanged file is parsed only once. Raises HarnessError on failure.
+    If ``is_partial`` is true, a file that ``new`` lacks is unchanged. An unchanged file is parsed only once.
+    Raises HarnessError on failure.
     """
     today, planned = load_site((old.as_posix(),)), load_site((new.as_posix(),))
+    if is_partial:
+        part = replace(planned)  # The copy keeps the selection of the complete site uncached.
+        part.check()
+        _require_configuration(part)
+        planned = complete_site(planned, today)
+    today, planned = apply_edits(today, planned)
     # Hosts whose network configuration was edited are compared file by file.
     today.persistent = planned.persistent = {
         host for host, *_ in _network_files(today.inputs) ^ _network_files(planned.inputs)
@@ -135,6 +145,11 @@ def _with_host_name(file: InputFile, name: str) -> InputFile:
 def input_findings(old: Site, new: Site) -> Iterator[Unverified | Assumption]:
     """Yield the assumptions about the input as a whole, and the faults that appear after the change."""
     before, after = _assumptions(old), _assumptions(new)
+    # Output that was collected before the change does not show a fault in the files that were edited later.
+    outdated = unchanged_outputs(old, new)
+    for key, fault in list(after.items()):
+        if fault.kind is AssumptionKind.OBSERVED_FAULT and fault.file in outdated and key not in before:
+            del after[key]
     yield from (before | after).values()
     # The diagnosis of an unchanged line may differ, because it depends on the configurations.
     digests = {file.digest for file in old.files}
@@ -253,16 +268,3 @@ def _is_host_file(file: InputFile) -> bool:
 def _fail(reason: str) -> NoReturn:
     """Stand in for the opener of an unreadable file, which therefore never counts as unchanged."""
     raise InputFileError(reason)
-
-
-def file_key(site: Site, name: str) -> str:
-    """Return the key used to pair the old and new versions of a file.
-
-    The name of a node's archive contains the collection time, so the key uses the host name instead.
-    """
-    hosts = {snapshot.name: snapshot.host for snapshot in site.inputs.snapshots if snapshot.host}
-    for end in (*(at for at, sign in enumerate(name) if sign in "/["), len(name)):
-        if name[:end] in hosts:
-            return hosts[name[:end]] + name[end:]
-    root = site.arguments[0]
-    return Path(root).name if name == root else name.removeprefix(f"{root}/")

@@ -14,9 +14,9 @@ from multicast_harness._internal.ingest.configs.linux.proxmox_files import Probl
 from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.workflows.rollout.blame import Culprit
+from multicast_harness._internal.workflows.rollout.file_keys import file_key
 from multicast_harness._internal.workflows.rollout.line_diff import Unverified
 from multicast_harness._internal.workflows.rollout.losses import ConnectivityLoss
-from multicast_harness._internal.workflows.rollout.snapshot_files import file_key
 
 Finding = ConnectivityLoss | Unverified | Assumption
 

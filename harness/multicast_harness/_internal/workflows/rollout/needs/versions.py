@@ -29,6 +29,7 @@ from multicast_harness._internal.workflows.rollout.cluster_versions import (
     resolve_clusters,
     version_assumptions,
 )
+from multicast_harness._internal.workflows.rollout.edited_archives import has_edited_front_end
 from multicast_harness._internal.workflows.rollout.hosts.card_names import renamed_cards
 from multicast_harness._internal.workflows.rollout.hosts.state import inactive_interfaces
 from multicast_harness._internal.workflows.rollout.needs.flows import NamedFlow
@@ -75,6 +76,7 @@ class _Resolver:
     def __init__(self, sites: Sequence[Site], flows: Sequence[NamedFlow]) -> None:
         self._sites, self._flows = sites, flows
         self._clusters = resolve_clusters(sites)
+        self._prefers_firewall_files = any(has_edited_front_end(sites[0], site) for site in sites[1:])
         self._nodes = tuple(
             dict.fromkeys(name for config in self._clusters for name in cluster_nodes(config))
         )
@@ -162,14 +164,7 @@ class _Resolver:
 
     def _firewalls(self, site: Site, hosts: Sequence[str]) -> SiteFirewalls:
         """Return the firewalls of a site. Edited files count if the collected listings are unchanged."""
-
-        def count_versions(*, prefer_files: bool) -> int:
-            firewalls = (SiteFirewalls(each, hosts, prefer_files=prefer_files) for each in self._sites)
-            return len({(found.shared, *map(found.of, hosts)) for found in firewalls})
-
-        has_archives = any(each.inputs.snapshots for each in self._sites)
-        is_edited = has_archives and count_versions(prefer_files=True) > count_versions(prefer_files=False)
-        return SiteFirewalls(site, hosts, prefer_files=is_edited)
+        return SiteFirewalls(site, hosts, prefer_files=self._prefers_firewall_files)
 
     def _switches(self, index: int) -> dict[str, Switch]:
         """Return the switches of a version."""

@@ -1,0 +1,110 @@
+"""Check the intermediate states from which the user's steps apply files, as NEW is checked."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.engine.batch.coordinator import Batch
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.workflows.rehearsal.coverage import without_applied
+from multicast_harness._internal.workflows.rehearsal.given_steps import StepLine, given_procedure
+from multicast_harness._internal.workflows.rollout.gate import ChangeCheck, Result
+from multicast_harness._internal.workflows.rollout.load_check import Loader, check_loading
+from multicast_harness._internal.workflows.rollout.needs.state import SiteState
+from multicast_harness._internal.workflows.rollout.needs_check import NeedOptions
+from multicast_harness._internal.workflows.rollout.ordering import differences
+from multicast_harness._internal.workflows.rollout.ordering.steps import Action, Operation, is_same_config
+from multicast_harness._internal.workflows.rollout.ordering.syntax import StepParser
+from multicast_harness._internal.workflows.rollout.snapshot_files import read_snapshots
+
+_OPTIONS = NeedOptions(checks_order=False, simulates_networks=False)
+"""The rehearsal itself finds the effects of an intermediate state, so only its lines need to be checked."""
+
+
+@dataclass(frozen=True, slots=True)
+class IntermediateState:
+    """OLD, and the same site with the files of a folder."""
+
+    old: Site
+    site: Site
+
+    @classmethod
+    def read(cls, old: Path, folder: Path) -> IntermediateState:
+        """Load a folder. Raises HarnessError if a file is invalid, or if the folder has no usable file."""
+        state = cls(*read_snapshots(old, folder, is_partial=True))
+        for file in state.site.files:
+            if file.error is not None:
+                raise file.error
+        return state
+
+    def add_findings(self, result: Result, states: Sequence[SiteState], load: Loader) -> Result:
+        """Add the rejected files and the unverified lines of the folder to the result for NEW.
+
+        ``states`` holds OLD and the intermediate state. The connections that the folder interrupts are only
+        noted, because they may be restored by a later step.
+        """
+        sites = self.old, self.site
+        own = ChangeCheck(*sites, fencing="none", needs=_OPTIONS).run(Batch(), lambda *_: None)
+        own = without_applied(check_loading(own, *sites, load), sites, states)
+        folder = self.site.arguments[0]
+        # The other copies of a file that the folder replaces count as missing.
+        unverified = [
+            item
+            for item in own.unverified
+            if (item.line or Path(item.file).is_relative_to(folder)) and not item.is_lost_redundancy
+        ]
+        losses = [
+            AssumptionCode.CHANGE_OUT_OF_SCOPE.assumption(file=folder, reason=f"for a while, {loss.reason}")
+            for loss in own.losses
+        ]
+        return replace(
+            result,
+            rejections=(*result.rejections, *own.rejections),
+            unverified=tuple(dict.fromkeys((*result.unverified, *unverified))),
+            assumptions=(*result.assumptions, *losses),
+        )
+
+
+def reject_idle_steps(
+    lines: Sequence[StepLine], old: SiteState, new: SiteState, folders: Mapping[str, SiteState]
+) -> None:
+    """Raise ArgumentError if a step applies a folder without changing anything."""
+    parser = StepParser(old, new, folders)
+    for index, line in enumerate(lines):
+        if not line.sources:
+            continue
+        # A step with a folder is never split, so it is the last transition.
+        transition = given_procedure(parser, lines[: index + 1]).transitions[-1]
+        for name in line.sources:
+            source = folders[name]
+            own = (each for each in transition.step.operations if _is_from(each, source))
+            if not any(_changes(operation, transition.before, source) for operation in own):
+                raise line.error(f"the step changes nothing; check that {name} has the files that it needs")
+
+
+def _is_from(operation: Operation, source: SiteState) -> bool:
+    return operation.source is source or operation.config is source.config
+
+
+def _changes(operation: Operation, state: SiteState, source: SiteState) -> bool:
+    """Return whether an operation takes anything from ``source`` that a state does not have already."""
+    name = operation.device
+    if operation.config is not None:
+        nodes = [name] if name else state.files
+        return not all(is_same_config(state.files.get(node), operation.config) for node in nodes)
+    if operation.action is Action.SHARED_FIREWALL:
+        return state.shared_firewall != source.shared_firewall
+    if operation.action is Action.SERVICES:
+        return differences.services_differ(state, source)
+    if operation.subjects is not None:
+        return bool(operation.subjects)
+    tests = {
+        Action.SWITCH: differences.switch_differs,
+        Action.NETWORK: differences.network_differs,
+        Action.CABLES: differences.cables_differ,
+        Action.FIREWALL: differences.firewall_differs,
+    }
+    return tests[operation.action](state, source, name)

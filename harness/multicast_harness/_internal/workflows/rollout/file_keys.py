@@ -1,0 +1,26 @@
+"""The keys that pair the old and new versions of each file."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from multicast_harness._internal.ingest.load import Site
+
+
+def file_key(site: Site, name: str) -> str:
+    """Return the key used to pair the old and new versions of a file.
+
+    The name of a node's archive contains the collection time, so the key uses the host name instead.
+    """
+    if name in site.file_keys:
+        return site.file_keys[name]
+    hosts = {snapshot.name: snapshot.host for snapshot in site.inputs.snapshots if snapshot.host}
+    for end in (*(at for at, sign in enumerate(name) if sign in "/["), len(name)):
+        if name[:end] in hosts:
+            return hosts[name[:end]] + name[end:]
+    for root in site.arguments:
+        if name == root:
+            return Path(root).name
+        if name.startswith(f"{root}/"):
+            return name.removeprefix(f"{root}/")
+    return name

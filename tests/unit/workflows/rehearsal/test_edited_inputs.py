@@ -1,0 +1,195 @@
+"""Rehearsals of collected archives with edited files, and of intermediate states."""
+
+import json
+from pathlib import Path
+
+import pytest
+from multicast_harness import check_change, rehearse
+from multicast_harness._internal.api import rehearsing
+from multicast_harness._internal.errors import ArgumentError, ExitCode, HarnessError
+from multicast_harness._internal.site.rule_files import LoadError
+from multicast_harness._internal.workflows.rollout.gate import ChangeCheck
+
+NUMBERS = (1, 2, 3)
+SHARED, LOCAL = "/etc/pve/corosync.conf", "/etc/corosync/corosync.conf"
+INTERFACES, RULES, CLUSTER_FW = (
+    "/etc/network/interfaces",
+    "/etc/iptables/rules.v4",
+    "/etc/pve/firewall/cluster.fw",
+)
+OPEN = "*filter\n:INPUT ACCEPT [0:0]\n:FORWARD ACCEPT [0:0]\n:OUTPUT ACCEPT [0:0]\nCOMMIT\n"
+NAT = "*nat\n:POSTROUTING ACCEPT [0:0]\n-A POSTROUTING -s 172.17.0.0/16 -j MASQUERADE\nCOMMIT\n"
+SWITCH = "version 15.2\nhostname sw\nvlan 10\n" + "".join(
+    f"interface GigabitEthernet0/{n}\n description n{n} eth0\n switchport mode access\n"
+    " switchport access vlan 10\n spanning-tree portfast\n"
+    for n in NUMBERS
+)
+
+
+def corosync_conf(links=1, version=1):
+    nodes = ""
+    for n in NUMBERS:
+        addresses = "".join(f"ring{link}_addr: 10.0.{link}.{n}\n" for link in range(links))
+        nodes += f"node {{\nname: n{n}\nnodeid: {n}\n{addresses}}}\n"
+    totem = f"totem {{\nversion: 2\ncluster_name: c\nconfig_version: {version}\nlink_mode: passive\n}}\n"
+    return f"{totem}nodelist {{\n{nodes}}}\nquorum {{\nprovider: corosync_votequorum\n}}\n"
+
+
+def interfaces(n, links=1):
+    return "".join(f"auto eth{k}\niface eth{k} inet static\n address 10.0.{k}.{n}/24\n" for k in range(links))
+
+
+def with_rule(rule):
+    return OPEN.replace("COMMIT", f"{rule}\nCOMMIT")
+
+
+def write(folder, files):
+    for name, text in files.items():
+        Path(folder, name).parent.mkdir(parents=True, exist_ok=True)
+        Path(folder, name).write_text(text, encoding="utf-8")
+
+
+def write_archives(folder, edits=None, more=None, listing=OPEN + NAT):
+    """Write an extracted archive for each node. ``edits`` maps a node's number and a path to a text."""
+    for n in NUMBERS:
+        files = {SHARED: corosync_conf(), LOCAL: corosync_conf(), INTERFACES: interfaces(n), RULES: OPEN}
+        files |= more or {}
+        files |= {path: text for (number, path), text in (edits or {}).items() if number == n}
+        addresses = (
+            "2: eth0: <BROADCAST,MULTICAST,UP,LOWER_UP> mtu 1500 state UP\n"
+            f"    inet 10.0.0.{n}/24 scope global eth0\n"
+            "3: eth1: <BROADCAST,MULTICAST> mtu 1500 state DOWN\n"
+        )
+        outputs = {"ip address show": addresses, "iptables-save -c": listing}
+        items = [{"path": f"files{path}", "file": path, "status": "ok"} for path in files]
+        items += (
+            {"path": f"commands/{k}.txt", "command": line, "status": "ok"} for k, line in enumerate(outputs)
+        )
+        manifest = {"format": "mcast-collect", "version": 1, "host": f"n{n}", "items": items}
+        contents = dict(
+            zip((item["path"] for item in items), (*files.values(), *outputs.values()), strict=True)
+        )
+        write(f"{folder}/mcast-n{n}", contents | {"manifest.json": json.dumps(manifest)})
+
+
+def write_trees(folder):
+    hosts = {f"n{n}{INTERFACES}": interfaces(n) for n in NUMBERS}
+    write(folder, {"corosync.conf": corosync_conf(), "sw.cfg": SWITCH, f"n1{RULES}": OPEN, **hosts})
+
+
+def unapplied_places(result):
+    return [(item.file, item.line) for item in result.unapplied if item.file]
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(ChangeCheck, "networks", ())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "copies",
+    [[(2, SHARED)], [(n, LOCAL) for n in NUMBERS], [(n, path) for n in NUMBERS for path in (SHARED, LOCAL)]],
+)
+def test_second_link_in_edited_archives_is_evaluated_despite_the_old_output(copies):
+    edits = {(n, INTERFACES): interfaces(n, links=2) for n in NUMBERS}
+    write_archives("old")
+    write_archives("new", edits | dict.fromkeys(copies, corosync_conf(links=2, version=2)))
+
+    result = rehearse("old", "new", lab=False)
+
+    assert result.runbook.trial.is_safe
+    assert result.runbook.trial.results[-1].needs["link1"].health == "healthy"
+    assert result.end_state.exit_code is ExitCode.PASSED
+
+
+@pytest.mark.slow
+def test_second_link_fails_if_only_corosync_conf_is_edited():
+    write_archives("old")
+    write_archives("new", {(1, SHARED): corosync_conf(links=2, version=2)})
+
+    assert check_change("old", "new", lab=False).exit_code is ExitCode.FAILED
+
+
+@pytest.mark.parametrize(
+    ("rule", "expected"),
+    [
+        ("-A INPUT -p udp --dport 5405 -j DROP", ExitCode.FAILED),
+        ("-A INPUT -p udp --dport 5405 -j ACCEPT", ExitCode.PASSED),
+    ],
+)
+def test_edited_rule_file_replaces_the_listed_table(rule, expected):
+    write_archives("old")
+    write_archives("new", {(2, RULES): with_rule(rule)})
+
+    assert check_change("old", "new", lab=False).exit_code is expected
+
+
+def test_cluster_fw_that_is_edited_in_one_archive_applies_to_all_nodes():
+    before = "[OPTIONS]\nenable: 1\n[RULES]\n"
+    listing = with_rule(":PVEFW-INPUT - [0:0]\n-A INPUT -j PVEFW-INPUT")
+    write_archives("old", more={CLUSTER_FW: before}, listing=listing)
+    write_archives(
+        "new", {(3, CLUSTER_FW): f"{before}OUT DROP -p udp\n"}, more={CLUSTER_FW: before}, listing=listing
+    )
+
+    report = check_change("old", "new", lab=False)
+
+    assert report.result.needs.fenced == ("n1", "n2", "n3")
+
+
+@pytest.mark.parametrize("name", ["sw.cfg", "sw-step1.cfg"])
+def test_unsupported_line_in_an_intermediate_state_is_not_rehearsed(name):
+    write_trees("old")
+    write("interim", {name: SWITCH + " mac access-group LOCK in\n"})
+
+    result = rehearse("old", step=["apply sw from interim", "revert sw"], lab=False)
+
+    assert unapplied_places(result) == [(f"interim/{name}", 19)]
+
+
+@pytest.mark.parametrize("write_old", [write_trees, write_archives])
+def test_files_that_an_intermediate_state_lacks_are_unchanged(write_old):
+    write_old("old")
+    write("interim", {f"n1{INTERFACES}": interfaces(1, links=2), "corosync.conf": corosync_conf(version=2)})
+    steps = ["apply n1 from interim", "apply corosync.conf from interim", "revert n1"]
+
+    result = rehearse("old", step=steps, lab=False)
+
+    assert result.runbook.trial.is_safe
+    assert unapplied_places(result) == []
+
+
+def test_rules_of_an_intermediate_state_are_loaded(monkeypatch):
+    def load(file):
+        return [LoadError(line=5, message="unknown option")] if "--bogus" in file.lines[4] else []
+
+    monkeypatch.setattr(rehearsing, "decline_to_load", load)
+    write_trees("old")
+    write("interim", {f"n1{RULES}": with_rule("-A INPUT --bogus -j ACCEPT")})
+
+    result = rehearse("old", step=["apply n1 from interim", "revert n1"], lab=False)
+
+    assert result.exit_code is ExitCode.FAILED
+    assert [line.file for line in result.end_state.responsible] == [f"interim/n1{RULES}"]
+
+
+@pytest.mark.parametrize(
+    "files", [{"notes.txt": "nothing to see\n"}, {"corosync.conf": corosync_conf().replace("version: 2", "")}]
+)
+def test_intermediate_state_without_a_valid_file_is_an_error(files):
+    write_trees("old")
+    write("interim", files)
+
+    with pytest.raises(HarnessError):
+        rehearse("old", step=["apply sw from interim"], lab=False)
+
+
+@pytest.mark.parametrize("target", ["sw", "n2", "n1 firewall", "corosync.conf"])
+def test_step_that_takes_nothing_from_its_folder_is_an_error(target):
+    write_trees("old")
+    write("interim", {f"n1{INTERFACES}": interfaces(1, links=2)})
+
+    with pytest.raises(ArgumentError):
+        rehearse("old", step=[f"apply {target} from interim"], lab=False)
