@@ -41,7 +41,7 @@ class NetnsBackend:
             return (
                 "programs run in real time on this backend; set the speed to 1, or use --backend virtual",
             )
-        if plan.speed != 1 and (plan.native_trees or any(port.runs_lacp for port in plan.live_ports)):
+        if plan.speed != 1 and (plan.native_trees or any(port.runs_lacp for port in plan.live_ports_ever)):
             problem = "LACP and native spanning trees run in real time on this backend"
             return (f"{problem}; set the speed to 1, or use --backend virtual",)
         return refusals(plan)

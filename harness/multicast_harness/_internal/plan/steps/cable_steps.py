@@ -203,6 +203,10 @@ class LinkSteps:
         """Return the running MLAG peers whose bond members are simulated on the powered-off ``switch``."""
         return self._power.stands_in_for(switch)
 
+    def has_live_peer(self, switch: str) -> bool:
+        """Return whether a live port that forwards through ``switch`` has a member on a running MLAG peer."""
+        return bool(self._power.live_peers_of(switch))
+
     def _follow_power(self, loc: Loc) -> tuple[Change, ...]:
         changes: list[Change] = []
         for lanes, up in self._power.update():

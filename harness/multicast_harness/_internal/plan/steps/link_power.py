@@ -90,10 +90,15 @@ class LinkPower:
             logical = set(map(_device, aggregate.ends))
             if switch in logical:
                 peers.update(*(self._devices(member) - logical for member in self._usable(aggregate)))
+        return tuple(sorted((peers - {switch}) | self.live_peers_of(switch)))
+
+    def live_peers_of(self, switch: str) -> set[str]:
+        """Return the running MLAG peers with a member of a live port that forwards through ``switch``."""
+        peers: set[str] = set()
         for port in self._live_ports:
             if port.members[0].switch == switch:
-                peers.update(member.switch for member in port.members if member.switch not in self._off)
-        return tuple(sorted(peers - {switch}))
+                peers.update(member.switch for member in port.members)
+        return peers - self._off - {switch}
 
     def _usable(self, aggregate: Aggregate) -> list[Member]:
         return [

@@ -179,12 +179,15 @@ class PowerSteps:
         return self._stop_queriers(name, self._names.domains_of(name), loc)
 
     def _power_on(self, name: str, loc: Loc) -> tuple[Change, ...]:
+        # A switch that has forwarded for its MLAG peer holds the snooping entries that the peer would
+        # synchronise. It has lost all other entries with their links.
+        restarted = () if self._links.has_live_peer(name) else self._names.domains_of(name)
         return (
             Change(kind=ActionKind.POWER_ON, text=f"{name} is powered on", target=name),
             *self._links.power((name,), loc, on=True),
             *(
                 Change(kind=ActionKind.RESTART_SWITCH, text=f"restart {domain}", target=domain)
-                for domain in self._names.domains_of(name)
+                for domain in restarted
             ),
             *self._start_queriers(name, loc),
         )

@@ -76,7 +76,7 @@ class LiveLinkFinder:
     def __init__(self, scenario: Scenario, origin: Scenario, names: Names, errors: ErrorCollector) -> None:
         self._errors = errors
         self._steps = origin.timeline
-        self._is_reconfigured = any(step.action == "configure" for step in origin.timeline)
+        self._is_reconfigured = origin.has_configure_steps
         tree = scenario.network.spanning_tree
         self._is_native = isinstance(tree, SpanningTree) and tree.native
         changed: set[str] = set()

@@ -238,6 +238,12 @@ class Plan:
         return (*self.switches, *later)
 
     @cached_property
+    def live_ports_ever(self) -> tuple[LivePort, ...]:
+        """The distinct live ports at the start and after each ``configure`` step."""
+        later = (port for action in self.actions for port in action.live_ports)
+        return tuple(dict.fromkeys((*self.live_ports, *later)))
+
+    @cached_property
     def has_filters(self) -> bool:
         """Whether any switch has packet filters at any time."""
         return any(switch.filters for switch in self.switches_ever)

@@ -51,14 +51,6 @@ _CARRIER_LIMIT_S, _POLL_S = 0.2, 0.0005
 _MAX_VLAN = 4094
 
 
-def all_live_ports(plan: Plan) -> tuple[LivePort, ...]:
-    """Return the live ports of the initial state and of every ``configure`` step."""
-    ports = list(plan.live_ports)
-    for action in plan.actions:
-        ports += action.live_ports
-    return tuple(dict.fromkeys(ports))
-
-
 class LiveFabric(VlanFabric):
     """Builds and changes the live ports of a plan. Their VLANs are down until ``set_vlans`` is called."""
 
@@ -85,7 +77,7 @@ class LiveFabric(VlanFabric):
         self._numbers = count(1)
         self._bonded: set[LiveMember] = set()
         """The members that belong to a bond in any state."""
-        ports = all_live_ports(plan)
+        ports = plan.live_ports_ever
         self._untagged_vlan = _unused_vlan(ports)
         specs = {host.name: host for host in hosts}
         for port in ports:

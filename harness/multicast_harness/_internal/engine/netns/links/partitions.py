@@ -17,7 +17,6 @@ from functools import partial
 
 from multicast_harness._internal.engine.netns.links.fabric import Fabric
 from multicast_harness._internal.engine.netns.links.filters import FilterTable, InstalledTables
-from multicast_harness._internal.engine.netns.links.live_fabric import all_live_ports
 from multicast_harness._internal.engine.netns.links.losses import drop_action
 from multicast_harness._internal.engine.netns.linux import matches, nft
 from multicast_harness._internal.engine.netns.linux.interfaces import ADDRESS_CHANGES, all_addresses
@@ -71,7 +70,7 @@ class Partitions:
         self._disconnected: Collection[str] = ()
         """The hosts whose links are all down. A host that has crashed still has its addresses."""
         self._tables = InstalledTables("partitions")
-        self._live_interfaces = by_interface(all_live_ports(plan))
+        self._live_interfaces = by_interface(plan.live_ports)
         self._floods = False
 
     def set(self, partitions: Sequence[Partition]) -> None:

@@ -10,7 +10,7 @@ from functools import partial
 from multicast_harness._internal.analysis.observations.model import Remark
 from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.links.live_fabric import LiveFabric, all_live_ports
+from multicast_harness._internal.engine.netns.links.live_fabric import LiveFabric
 from multicast_harness._internal.engine.netns.linux import layers
 from multicast_harness._internal.engine.netns.linux.interfaces import LINK_CHANGES
 from multicast_harness._internal.engine.netns.linux.link_states import get_link
@@ -54,7 +54,7 @@ class LivePorts:
         self._monitors = [self._create_monitor(port) for port in plan.live_ports]
         self._watchers: dict[str, NetlinkSocket] = {}
         """For each host, a socket that reports the link changes in the namespace of its live ports."""
-        self._hosts = [plan.host(name) for name in by_interface(all_live_ports(plan))]
+        self._hosts = [plan.host(name) for name in by_interface(plan.live_ports)]
         self._ends = {End(device=host.switch, port=host.port): host for host in self._hosts}
 
     @property
@@ -85,7 +85,7 @@ class LivePorts:
                 self._watch(host)
         for monitor in self._monitors:
             monitor.start()
-        ports = all_live_ports(self._plan)
+        ports = self._plan.live_ports_ever
         trunks = dict.fromkeys(port.name for port in ports if any(vlan.tag for vlan in port.vlans))
         if trunks and not layers.has_vlan_filtering():
             text = f"this kernel has no bridge VLAN filtering, so {format_names(trunks)} carry only their "

@@ -33,8 +33,8 @@ class StaticNeighbours:
     def __init__(self, plan: Plan, fabric: Fabric) -> None:
         self._plan = plan
         self._fabric = fabric
-        self._routes = Routes(plan.hosts, plan.switches, plan.links)
-        self._next_hops = NextHops(plan.hosts, plan.links)
+        self._routes = Routes(plan.hosts, plan.switches, plan.links_after(0))
+        self._next_hops = NextHops(plan.hosts, plan.links_after(0))
         resolves = resolves_neighbours(plan)
         self._dynamic = {host.owner for host in plan.hosts if resolves or host.has_linux_state}
         """The hosts that use ARP and neighbour discovery, and that their peers resolve in the same way."""

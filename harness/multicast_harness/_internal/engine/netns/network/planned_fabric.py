@@ -8,7 +8,7 @@ from __future__ import annotations
 from ipaddress import IPv4Address, IPv6Address
 
 from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.links.live_fabric import LiveFabric, all_live_ports
+from multicast_harness._internal.engine.netns.links.live_fabric import LiveFabric
 from multicast_harness._internal.engine.netns.links.vlan_fabric import VlanFabric
 from multicast_harness._internal.engine.netns.links.wiring import HostSpec, LinkSpec, MakeWiring, SwitchSpec
 from multicast_harness._internal.engine.netns.linux.host_ipv6 import HostIPv6
@@ -30,12 +30,12 @@ def fabric_of(plan: Plan, wiring: MakeWiring, real: RealDevices | None = None) -
     such bridges and bundles are emulated. Raises LabError if the planned network is impossible.
     """
     real = real or RealDevices(plan, possible=False)
-    routes = Routes(plan.hosts, plan.switches, plan.links)
+    routes = Routes(plan.hosts, plan.switches, plan.links_after(0))
     switches = tuple(_switch_spec(switch, plan) for switch in plan.switches)
     hosts = tuple(_host_spec(host, plan, routes, real.members(host.switch, host.port)) for host in plan.hosts)
     links = tuple(_link_spec(link, plan, real.members(*link.a)) for link in plan.links)
     bridges = tuple(real.bridges())
-    if all_live_ports(plan):
+    if plan.live_ports:
         return LiveFabric(plan, switches=switches, hosts=hosts, links=links, wiring=wiring, bridges=bridges)
     if bridges:
         return VlanFabric(switches=switches, hosts=hosts, links=links, wiring=wiring, bridges=bridges)

@@ -21,7 +21,6 @@ from multicast_harness._internal.plan.types.model import ActionKind, Plan, PlanS
 from multicast_harness._internal.scenario.profiles import DataPlane
 
 _OTHER_WIRING = "this backend builds only plain links and bridges"
-_RECONFIGURED = "the scenario reconfigures switches"
 _TRY_VIRTUAL = "; use --backend virtual for real devices"
 _LINK_CHANGES = frozenset({ActionKind.LINK_DOWN, ActionKind.LINK_UP})
 
@@ -51,12 +50,7 @@ class RealDevices:
 
     def __init__(self, plan: Plan, *, possible: bool = True) -> None:
         self._plan = plan
-        self._general_obstacle = ""
-        """The reason why no bridge and no bundle of the plan can be a kernel device, if there is one."""
-        if not possible:
-            self._general_obstacle = _OTHER_WIRING
-        elif any(action.kind is ActionKind.RECONFIGURE for action in plan.actions):
-            self._general_obstacle = _RECONFIGURED
+        self._possible = possible
         self._bridge_reasons: dict[str, str] = {}
         """The reason why each VLAN-aware bridge is emulated, or an empty string if the bridge is built as a
         kernel device.
@@ -129,8 +123,8 @@ class RealDevices:
     # --- bridges --------------------------------------------------------------------------------------------
 
     def _bridge_obstacle(self, vlans: Sequence[PlanSwitch]) -> str:
-        if self._general_obstacle:
-            return self._general_obstacle
+        if not self._possible:
+            return _OTHER_WIRING
         if any(switch.filters for switch in vlans):
             return "they have port filters or a firewall"
         if not self._fits_one_bridge(vlans) or self._splits_a_port(vlans):
@@ -217,8 +211,10 @@ class RealDevices:
         interrupted |= {
             (host.switch, host.port) for host in plan.hosts if host.name in restarted or not host.up
         }
-        if self._general_obstacle:
-            return self._general_obstacle
+        if not self._possible:
+            return _OTHER_WIRING
+        if plan.configure_steps:
+            return "the scenario has configure steps"
         if bundle.ends & interrupted:
             return "the scenario interrupts or delays their links"
         if not layers.has_bonding():
