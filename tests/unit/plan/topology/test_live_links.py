@@ -4,6 +4,7 @@ import pytest
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.engine.netns import NetnsBackend
 from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.types.filtering import link_filters
 from multicast_harness._internal.plan.types.model import ActionKind
 
 SCENARIO = """\
@@ -153,3 +154,59 @@ def test_returning_member_of_a_live_port_is_not_blocked_by_the_planner(planned, 
     plan = planned(("mlag: 1}", "mlag: 1, portfast: off}"), steps)
     assert plan.live_ports[0].forward_delay_s == 30
     assert [action for action in plan.actions if action.block] == []
+
+
+def configure(switch, changes):
+    return f"{{at: 1s, configure: {{switches: {{{switch}: {changes}}}}}}}"
+
+
+def port_after_change(plan):
+    (port,) = plan.network_at(2).live_ports
+    return port
+
+
+def test_every_adapter_is_live_in_a_plan_with_a_configure_step(planned):
+    plan = planned(("# more", 'e3: {on: "a:g5"}'), "{at: 1s, configure: {}}")
+    assert [port.name for port in plan.live_ports] == ["a:Po1", "a:g5"]
+
+
+@pytest.mark.parametrize("switch", ["a", "b"])
+def test_mlag_port_carries_the_vlans_and_mtu_that_both_peers_allow(planned, switch):
+    plan = planned(configure(switch, "{ports: {Po1: {vlans: [10, 30], mtu: 1200}}}"))
+    (vlan,) = port_after_change(plan).vlans
+    assert vlan.switch == "a.10"
+    assert [port.mtu for port in plan.network_at(2).switch("a.10").ports if port.name == vlan.port] == [1200]
+
+
+@pytest.mark.parametrize("switch", ["a", "b"])
+def test_settings_of_a_drained_mlag_member_have_no_effect(planned, switch):
+    plan = planned(configure(switch, "{ports: {g1: {state: down}, Po1: {vlans: [30], lacp: off}}}"))
+    assert port_after_change(plan) == plan.live_ports[0]
+
+
+def test_mlag_members_are_separate_ports_while_only_one_runs_lacp(planned):
+    plan = planned(configure("b", "{ports: {Po1: {lacp: off}}}"))
+    assert {port.name: port.lacp for port in plan.network_at(2).live_ports} == {
+        "a:Po1": "active",
+        "b:Po1": "off",
+    }
+    assert AssumptionCode.MLAG_SIMPLIFIED in {assumption.code for assumption in plan.assumptions}
+
+
+@pytest.mark.parametrize(("changed", "other"), [("a", "b"), ("b", "a")])
+def test_mlag_port_forwards_through_the_peer_that_still_snoops(planned, changed, other):
+    plan = planned(configure(changed, "{snooping: off}"))
+    assert {port.name for port in plan.live_ports_ever} == {f"{other}:Po1"}
+
+
+@pytest.mark.parametrize("key", ["acl_in", "acl_out"])
+def test_access_list_on_the_other_mlag_peer_filters_every_vlan(planned, key):
+    plan = planned(configure("b", f"{{acls: {{X: [{{action: deny}}]}}, ports: {{Po1: {{{key}: X}}}}}}"))
+    assert {"a.10", "a.20"} <= {end.device for end in link_filters(plan.network_at(2))}
+
+
+def test_forwarding_mlag_peer_keeps_its_tables_when_it_is_powered_on(planned):
+    plan = planned(
+        "{at: 1s, power_off: a}, {at: 2s, power_on: a}, {at: 3s, power_off: b}, {at: 4s, power_on: b}"
+    )
+    assert {action.at_s for action in plan.actions if action.kind is ActionKind.RESTART_SWITCH} == {4}

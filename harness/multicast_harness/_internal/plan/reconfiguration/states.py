@@ -191,11 +191,12 @@ def _plan_all(written: Sequence[_WrittenState], origin: LoadedVariant, *, ipv6: 
     with_vlans = _switches_with_vlans(written)
     ipv6 = ipv6 or any(has_ipv6(state.variant.scenario) for state in written)
     collectors = [ErrorCollector(state.variant) for state in written]
+    networks = tuple(state.variant.scenario.network for state in written)
     models = []
     for state, errors in zip(written, collectors, strict=True):
         with _errors_at(state.changes):
             names = read_names(state.variant.scenario.network, errors)
-            models.append(build_port_model(state.variant, names, errors, origin, with_vlans))
+            models.append(build_port_model(state.variant, names, errors, origin, with_vlans, networks))
             errors.raise_all()
     planned = []
     for state, errors, model in zip(written, collectors, _with_shared_numbers(written, models), strict=True):

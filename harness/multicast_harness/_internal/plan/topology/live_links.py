@@ -6,6 +6,7 @@ with ``linux`` commands has no such settings, so its switch port becomes a ``Liv
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
@@ -19,14 +20,15 @@ from multicast_harness._internal.plan.topology.switch_ends import Chassis, HostE
 from multicast_harness._internal.scenario.model import Scenario
 from multicast_harness._internal.scenario.sections.bonds import LacpRate
 from multicast_harness._internal.scenario.sections.links import SpanningTree
+from multicast_harness._internal.scenario.sections.network import Network
 from multicast_harness._internal.scenario.sections.switch_ports import ALL_VLANS, DEFAULT_VLAN
 from multicast_harness._internal.scenario.sections.switch_tree import host_port_delay_s
 from multicast_harness._internal.site.link_rules import UNTAGGED
 
 _HASH = "{} distributes frames with the layer2+3 hash of Linux, but a real switch may use a different hash"
 _MLAG = (
-    "an MLAG port-channel forwards through {}; of its settings on {}, only the state, LACP mode, VLANs and "
-    "MTU are evaluated, and the port carries only the VLANs and frame sizes that all enabled members carry"
+    "an MLAG port-channel forwards through {}; of its settings on {}, only the state, LACP mode, VLANs, MTU "
+    "and port ACLs are evaluated, and the port carries only the frames that all enabled members carry"
 )
 _SPLIT_MLAG = (
     "only one of {} and {} runs LACP, so they are simulated as separate ports; a real MLAG pair may suspend "
@@ -71,10 +73,19 @@ class LiveLinkFinder:
     """Finds the live ports among the physical links of a network.
 
     ``origin`` is the scenario whose timeline decides which hosts run commands and which switches fail.
+    ``states`` are all configurations of a network that has ``configure`` steps.
     """
 
-    def __init__(self, scenario: Scenario, origin: Scenario, names: Names, errors: ErrorCollector) -> None:
+    def __init__(
+        self,
+        scenario: Scenario,
+        origin: Scenario,
+        names: Names,
+        errors: ErrorCollector,
+        states: Sequence[Network] = (),
+    ) -> None:
         self._errors = errors
+        self._snooping = _count_snooping(states)
         self._steps = origin.timeline
         self._is_reconfigured = origin.has_configure_steps
         tree = scenario.network.spanning_tree
@@ -167,8 +178,7 @@ class LiveLinkFinder:
                 addresses.append(link)
             else:
                 adapters[place] = link
-        failing = {step.power_off for step in self._steps}
-        ordered = sorted(adapters.values() or addresses[:1], key=lambda link: link.b.chassis.name in failing)
+        ordered = sorted(adapters.values() or addresses[:1], key=self._forwarding_rank)
         self._assume(ordered)
         logical = tuple(map(_separate, ordered))
         enabled = tuple(link for link in logical if link.up) or logical
@@ -185,6 +195,15 @@ class LiveLinkFinder:
             forward_delay_s=max(map(self._delay_s, settings)),
             is_managed=_is_managed(self._interfaces[host_end(links[0]).name]),
         )
+
+    def _forwarding_rank(self, link: PhysicalLink) -> tuple[int, bool]:
+        """Return a sort key that puts the MLAG peer first through which a port-channel forwards.
+
+        Only that peer's snooping applies to the port. The peer that snoops more often therefore comes first,
+        so that a fault does not disappear when snooping is disabled on only one peer.
+        """
+        switch = link.b.chassis.name
+        return -self._snooping[switch], any(step.power_off == switch for step in self._steps)
 
     def _check_address(self, link: PhysicalLink, sharing: Sequence[PhysicalLink]) -> None:
         """Validate a further interface on a port, which can only name an address in another VLAN."""
@@ -210,6 +229,17 @@ class LiveLinkFinder:
             reason = _MLAG.format(first.chassis.name, other.chassis.name)
             line = first.port.lines.get("mlag", "")
             self._errors.assume((*loc, "mlag"), AssumptionCode.MLAG_PORT, reason, line=line)
+
+
+def _count_snooping(states: Sequence[Network]) -> Counter[str]:
+    """Count the settings of each switch that enable snooping, minus those that disable it."""
+    counts: Counter[str] = Counter()
+    for network in states:
+        for name, switch in network.switches.items():
+            for settings in (switch, *(switch.vlans or {}).values()):
+                if settings.snooping is not None:
+                    counts[name] += 1 if settings.snooping else -1
+    return counts
 
 
 def _owner(interface: NodeInterface) -> str:

@@ -50,11 +50,13 @@ def build_port_model(
     errors: ErrorCollector,
     origin: LoadedVariant,
     with_vlans: Collection[str] = (),
+    states: tuple[Network, ...] = (),
 ) -> PortModel:
     """Build the port-level model of a scenario's network and derive its broadcast domains.
 
     VLANs that the timeline or the expectations of the variant ``origin`` refer to are also included.
     ``with_vlans`` names the switch entries that are planned per VLAN even if their settings have no VLANs.
+    ``states`` are all configurations of a network that has ``configure`` steps.
     """
     network = variant.scenario.network
     switches = dict(_read_switches(network, names, variant.profiles, errors, with_vlans))
@@ -64,7 +66,8 @@ def build_port_model(
     failing = {step.power_off for step in origin.scenario.timeline if step.power_off is not None}
     is_changing = variant.scenario.has_configure_steps
     physical = LinkReader(network, listed, switches, errors, is_changing=is_changing).read()
-    live = tuple(LiveLinkFinder(variant.scenario, origin.scenario, names, errors).find(physical, switches))
+    finder = LiveLinkFinder(variant.scenario, origin.scenario, names, errors, states)
+    live = tuple(finder.find(physical, switches))
     links = _logical_links(physical, live, switches, errors, failing)
     graph = DomainGraph(links)
     attached = [attach_host(link, link.a)[0] for link in links if isinstance(link.a, HostEnd)]

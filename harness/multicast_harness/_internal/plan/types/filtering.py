@@ -9,13 +9,14 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from functools import lru_cache
 from ipaddress import IPv4Address, IPv6Address
+from itertools import product
 
 from multicast_harness._internal.net.protocols.firewall.frames import packet_from_frame
 from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6, IGMP, Direction, Packet
 from multicast_harness._internal.net.protocols.firewall.packet_state import PacketState
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.resolve.addresses import mac_bytes
-from multicast_harness._internal.plan.types.filters import FilterRule, SwitchFilter
+from multicast_harness._internal.plan.types.filters import FilterKind, FilterRule, SwitchFilter
 from multicast_harness._internal.plan.types.live_ports import INNER_SUFFIX, by_interface
 from multicast_harness._internal.plan.types.model import End, Plan, PlanHost, PlanSwitch
 from multicast_harness._internal.plan.types.partitions import Partition
@@ -144,7 +145,30 @@ def link_filters(plan: Plan) -> dict[End, list[LinkFilter]]:
             incoming = LinkFilter(planned=item)
             for port in item.ingress:
                 found.setdefault(peers[port], []).append(incoming)
+    for end, link_filter in _mlag_peer_filters(plan):
+        found.setdefault(end, []).append(link_filter)
     return found
+
+
+def _mlag_peer_filters(plan: Plan) -> Iterator[tuple[End, LinkFilter]]:
+    """Yield the port ACLs that the other MLAG peer has on a live port, for each VLAN of that port.
+
+    Any frame can take the member on that peer, so it must pass the ACLs of both peers.
+    """
+    live = by_interface(plan.live_ports)
+    for switch in plan.switches:
+        for port in switch.ports:
+            if port.peer not in live or not port.up:
+                continue
+            vlans = [
+                vlan for vlan in live[port.peer].vlans if plan.switch(vlan.switch).chassis != switch.chassis
+            ]
+            for item, vlan in product(switch.filters, vlans):
+                if item.kind is FilterKind.ACL_IN and port.name in item.ingress:
+                    yield End(device=vlan.switch, port=vlan.port + INNER_SUFFIX), LinkFilter(planned=item)
+                elif item.kind is FilterKind.ACL_OUT and port.name in item.egress:
+                    exempt = mac_bytes(plan.switch(vlan.switch).mac)
+                    yield End(device=vlan.switch, port=vlan.port), LinkFilter(planned=item, exempt=exempt)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
