@@ -80,6 +80,9 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     folders = {name: path for line in lines for name, path in line.sources.items()}
 
     sites = read_snapshots(before, after, lambda name: on_progress(f"reading {name}"))
+    if steps is not None:
+        for site in sites:  # The file of steps may be stored in OLD or NEW, but it configures nothing.
+            site.files = [file for file in site.files if file.path.resolve() != Path(steps).resolve()]
     intermediate = [IntermediateState.read(before, path) for path in folders.values()]
     further = [state.site for state in intermediate]
     members = (member for site in (*sites, *further) for member in site.given)

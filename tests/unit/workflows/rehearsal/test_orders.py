@@ -117,3 +117,29 @@ def test_printed_order_is_valid_input(tmp_path):
     assert not order.harm
     assert texts[0].startswith("apply tor-a"), "the switch must accept large frames before a host sends them"
     assert search.pending(state_after(parser, *texts)) == []
+
+
+@pytest.mark.parametrize(
+    ("line", "explicit"),
+    [
+        ("apply all network", "apply hv1 hv2 hv3 network"),
+        ("apply all", "apply hv1 hv2 hv3"),
+        ("apply elm for all", "apply elm for hv1 hv2 hv3"),
+        ("restart all", "restart hv1 hv2 hv3"),
+        ("restart elm + restart oak", "restart elm oak"),
+    ],
+)
+def test_short_forms_equal_their_explicit_forms(parser, line, explicit):
+    steps, expected = (parser.parse(split_step(text), parser.old) for text in (line, explicit))
+
+    assert [(step.operations, step.hold_s) for step in steps] == [(s.operations, s.hold_s) for s in expected]
+
+
+def test_simultaneous_restarts_end_after_their_own_durations(parser):
+    steps = parser.parse(split_step("restart elm for 5m + restart oak for 2m"), parser.old)
+
+    assert [(step.text, step.hold_s) for step in steps] == [
+        ("power off elm oak", 120),
+        ("power on oak", 180),
+        ("power on elm", 0),
+    ]

@@ -99,3 +99,12 @@ def test_switch_step_of_a_multicast_cluster_is_not_rehearsed():
     result = rehearse("running", step=["restart oak"], lab=False)
 
     assert str(config) in [item.file for item in result.unapplied]
+
+
+def test_steps_file_in_the_new_folder_is_not_a_change():
+    shutil.copytree("running", "same")
+    Path("same/steps.txt").write_text("restart corosync on hv1\n", encoding="utf-8")
+
+    result = rehearse("running", "same", steps="same/steps.txt", lab=False)
+
+    assert [item.file for item in result.unapplied] == [""]

@@ -13,6 +13,8 @@ from multicast_harness._internal.workflows.rollout.ordering.steps import perform
 from multicast_harness._internal.workflows.rollout.ordering.syntax import StepParser
 from multicast_harness._internal.workflows.rollout.snapshot_files import read_snapshots
 
+from tests.unit.workflows.rehearsal.generated_sites import Site, Uplink, parser_for, perform_all
+
 EXAMPLE = Path(__file__).parents[4] / "examples/rollout/running"
 SWITCH = """\
 hostname ash
@@ -101,3 +103,20 @@ def test_each_address_family_is_loaded_and_removed_with_its_own_tool(tmp_path):
 
 def test_host_without_firewall_files_gets_no_firewall_commands(tmp_path):
     assert firewall_commands(tmp_path, {}) == ([], [])
+
+
+def test_ha_services_stay_stopped_while_corosync_starts(tmp_path):
+    parser = parser_for(tmp_path, Site(bridge=True))
+
+    transitions = perform_all(parser, "stop ha", "stop corosync on n1", "start corosync on n1")
+
+    assert step_commands(transitions[-1])[0].lines == ("systemctl start corosync",)
+
+
+def test_console_is_announced_before_ssh_is_cut_off(tmp_path):
+    parser = parser_for(tmp_path, Site(), Site(uplinks=(Uplink(allowed="1"), Uplink())))
+
+    transitions = perform_all(parser, "stop corosync on n1", "apply ash", "stop corosync on n3")
+
+    first_lines = [step_commands(transition)[0].lines[0] for transition in transitions]
+    assert ["console of n3" in line for line in first_lines] == [False, True, True]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from ipaddress import IPv6Interface
 
 from multicast_harness._internal.net.protocols.firewall.host import HostFirewall
@@ -14,6 +14,7 @@ from multicast_harness._internal.plan.topology.next_hops import Routes
 from multicast_harness._internal.plan.types.model import Plan, PlanHost
 from multicast_harness._internal.plan.types.tools import PlanTool
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.site.cluster import QuorumDevice, QuorumOptions
 
 _CLIENT_PORT = 40001
 _PACKET_BYTES = 60
@@ -30,25 +31,35 @@ class FirewallBlock:
 def quorum_config(cluster: PlanCorosync, node: str) -> QuorumConfig:
     """Return the quorum settings of one node."""
     own = cluster.on(node)
-    options = own.quorum
+    options = own.quorum if cluster.qnetd_host else replace(own.quorum, device=None)
+    config = convert_options(options, node_ids=cluster.node_ids, votes=own.votes, two_node=own.two_node)
+    return replace(config, config_version=own.config_version)
+
+
+def convert_options(
+    options: QuorumOptions, *, node_ids: tuple[int, ...], votes: tuple[int, ...], two_node: bool
+) -> QuorumConfig:
+    """Return the settings of votequorum for the options and the node list of a configuration file."""
     return QuorumConfig(
-        node_ids=cluster.node_ids,
-        votes=own.votes,
+        node_ids=node_ids,
+        votes=votes,
         expected_votes=options.expected_votes,
-        two_node=own.two_node,
+        two_node=two_node,
         wait_for_all=options.wait_for_all,
         last_man_standing=options.last_man_standing,
         last_man_standing_window_s=options.last_man_standing_window_s,
         auto_tie_breaker=options.auto_tie_breaker_node if options.auto_tie_breaker else None,
         allow_downscale=options.allow_downscale,
-        device=device_config(own) if cluster.qnetd_host else None,
-        config_version=own.config_version,
+        device=_convert_device(options.device),
     )
 
 
 def device_config(cluster: PlanCorosync) -> DeviceConfig | None:
     """Return the settings of the quorum device, or None if there is none."""
-    device = cluster.quorum.device
+    return _convert_device(cluster.quorum.device)
+
+
+def _convert_device(device: QuorumDevice | None) -> DeviceConfig | None:
     if device is None:
         return None
     return DeviceConfig(

@@ -4,17 +4,24 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from difflib import unified_diff
 
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.ingest.node_firewalls import FirewallFiles
 from multicast_harness._internal.scenario.cluster_config.editing import resolved_text
 from multicast_harness._internal.site.cluster import ClusterConfig
+from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.rehearsal.switch_commands import switch_commands
 from multicast_harness._internal.workflows.rollout.line_diff import changed_settings
+from multicast_harness._internal.workflows.rollout.needs.access import nodes_without_ssh
 from multicast_harness._internal.workflows.rollout.needs.state import SiteState
-from multicast_harness._internal.workflows.rollout.ordering.steps import Action, Operation, Transition
+from multicast_harness._internal.workflows.rollout.ordering.steps import (
+    Action,
+    Operation,
+    Transition,
+    perform,
+)
 
 ANY_NODE = "one node"
 _NETWORK_RELOADS = {"ifupdown2": "ifreload -a", "netplan": "netplan apply", "networkd": "networkctl reload"}
@@ -69,7 +76,8 @@ def step_commands(transition: Transition) -> list[Commands]:
     """Return the commands that perform a step."""
     before, after = transition.before, transition.after
     commands = (_commands(operation, before, after) for operation in transition.step.operations)
-    return _merged([*commands, *_quorum_device_commands(before, after)])
+    groups = _merged([*commands, *_quorum_device_commands(before, after)])
+    return _with_console_notes(groups, before, [*_partial_states(transition), after])
 
 
 def undo_commands(transition: Transition) -> list[Commands]:
@@ -87,7 +95,38 @@ def undo_commands(transition: Transition) -> list[Commands]:
                 ("# restore the previous corosync.conf first, if it has changed", *undone.lines),
             )
         found.append(undone)
-    return _merged([*found, *_quorum_device_commands(before, after)])
+    groups = _merged([*found, *_quorum_device_commands(before, after)])
+    return _with_console_notes(groups, before, [*_partial_states(transition), after])
+
+
+def _partial_states(transition: Transition) -> Iterator[SiteState]:
+    """Yield the states within a step, because an operator enters its commands on one device at a time."""
+    operations = transition.step.operations
+    for count, operation in enumerate(operations[:-1], 1):
+        if operation.action in {Action.SWITCH, Action.NETWORK, Action.CABLES, Action.FIREWALL}:
+            yield perform(transition.before, replace(transition.step, operations=operations[:count])).after
+
+
+def _with_console_notes(
+    groups: Sequence[Commands], before: SiteState, later: Sequence[SiteState]
+) -> list[Commands]:
+    """Warn before the commands for a node that SSH does not reach, and before those that cut it off."""
+    unreachable = nodes_without_ssh(before)
+    noted = []
+    for group in groups:
+        lines = group.lines
+        if nodes := [name for name in group.devices if name in unreachable]:
+            lines = (f"# use the console of {join_names(nodes)}, because SSH is cut off", *lines)
+        noted.append(Commands(group.devices, lines))
+    lost: list[str] = []
+    for state in later:
+        lost += [node for node in nodes_without_ssh(state) if node not in (*unreachable, *lost)]
+    if lost and noted:
+        first = noted[0]
+        mark = "!" if first.lines[0] == "configure terminal" else "#"
+        note = f"{mark} first open the console of {join_names(lost)}, because these commands cut off SSH"
+        noted[0] = Commands(first.devices, (note, *first.lines))
+    return noted
 
 
 def _quorum_device_commands(before: SiteState, after: SiteState) -> Iterator[Commands]:
@@ -147,6 +186,8 @@ def _commands(operation: Operation, before: SiteState, after: SiteState) -> Comm
         case Action.POWER_OFF | Action.POWER_ON:
             is_node = name in before.setting.nodes and action is Action.POWER_OFF
             lines = ["systemctl poweroff  # or reboot" if is_node else _POWER[action]]
+        case Action.START if is_proxmox and not after.is_armed:
+            lines = ["systemctl start corosync"]  # The HA services stay stopped until their own step.
         case _:
             lines = fixed[action]
     everywhere = action in {Action.DISARM, Action.ARM} and is_proxmox

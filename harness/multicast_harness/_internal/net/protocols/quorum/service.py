@@ -50,10 +50,20 @@ class QuorumService:
         self._reported: QuorumChanged | None = None
         self._is_complete = self._is_device_alive = self._awaits_device = False
         self._device_timeout_s = math.inf
-        if config.device is not None and config.runs_device:
-            keeps_vote = config.device.algorithm == "lms" and bool(config.wait_for_all)
-            self.device = QDevice(node, config.device, self._cast, keeps_vote=keeps_vote)
+        self._node = node
+        self._members: tuple[int, ...] = ()
+        self._create_device()
         self._report()
+
+    @property
+    def is_quorate(self) -> bool:
+        """Whether the node has last reported that it has quorum."""
+        return self._reported is not None and self._reported.quorate
+
+    @property
+    def is_waiting(self) -> bool:
+        """Whether wait_for_all withholds quorum from the node."""
+        return self._votes.info().waiting
 
     @property
     def is_synchronising(self) -> bool:
@@ -71,7 +81,7 @@ class QuorumService:
         """Begin the synchronisation of a new ring."""
         self._is_initial_ring = self._ring == NO_RING
         self._highest_version = self._config.config_version
-        self._ring, self._unfinished = ring, set(members)
+        self._ring, self._members, self._unfinished = ring, members, set(members)
         self._is_complete = len(members) == len(self._config.node_ids)
         self._votes.begin_ring(members, now)
         self._awaits_device = self._is_device_alive
@@ -113,6 +123,19 @@ class QuorumService:
         if not self.is_synchronising and self.device is None:
             self._report()
 
+    def reload(self, config: QuorumConfig, now: float) -> None:
+        """Apply a reloaded configuration, and restart qdevice if its settings have changed."""
+        has_other_device = config.device != self._config.device
+        self._config = config
+        if has_other_device:
+            self._set_device(alive=False, vote=False)
+            self._create_device()
+        if has_other_device and self.device is not None:
+            self.device.ring_changed(self._ring, self._members, now)
+            self.device.start(now, is_complete=self._is_complete)
+        self._votes.reload(config)
+        self.outbox.append(self._votes.info())
+
     def leave(self) -> bool:
         """Stop the quorum device. Return whether the node must announce that it is leaving permanently."""
         if self.device is not None:
@@ -120,6 +143,13 @@ class QuorumService:
         if self._config.allow_downscale:
             self.outbox.append(self._votes.info(leaving=True))
         return self._config.allow_downscale
+
+    def _create_device(self) -> None:
+        config = self._config
+        self.device = None
+        if config.device is not None and config.runs_device:
+            keeps_vote = config.device.algorithm == "lms" and bool(config.wait_for_all)
+            self.device = QDevice(self._node, config.device, self._cast, keeps_vote=keeps_vote)
 
     def _cast(self, vote: bool | None, now: float) -> None:
         if vote is not None:

@@ -7,7 +7,7 @@ others as their node info arrives. It counts the votes again after each change t
 from __future__ import annotations
 
 import math
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from multicast_harness._internal.net.protocols.quorum.config import QuorumConfig
 from multicast_harness._internal.net.wire.quorum import NO_RING, NodeInfo, Ring
@@ -111,6 +111,28 @@ class VoteQuorum:
         if self._claims_quorum if sender == self._node else info.quorate:
             self._is_waiting = False
         self._learn_device_votes(info)
+
+    def reload(self, config: QuorumConfig) -> None:
+        """Apply a reloaded configuration. The caller then distributes the node info.
+
+        Corosync reads the node list, two_node, the expected votes and the quorum device again, and keeps the
+        other options until it restarts (``votequorum_readconfig`` in exec/votequorum.c).
+        """
+        self._config = replace(
+            self._config,
+            node_ids=config.node_ids,
+            votes=config.votes,
+            expected_votes=config.expected_votes,
+            two_node=config.two_node,
+            wait_for_all=self._config.waits_for_all,
+            device=config.device,
+        )
+        if self._node in config.node_ids:
+            self._own.votes = config.votes[config.node_ids.index(self._node)]
+        self._device_votes = config.device_votes
+        for member in self._members.values():
+            member.expected_votes = config.initial_expected_votes
+        self._recount(may_decrease=True)
 
     def tick(self, now: float) -> None:
         """Lower the expected votes to the member count if the last_man_standing window has ended."""

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from itertools import combinations
+from weakref import WeakKeyDictionary
 
 from multicast_harness._internal.site.cluster import LinkMode
 from multicast_harness._internal.workflows.rollout.needs.catalogue import (
@@ -26,6 +27,8 @@ from multicast_harness._internal.workflows.rollout.needs.membership import (
 from multicast_harness._internal.workflows.rollout.needs.state import SiteState, cluster_nodes
 
 Pair = tuple[str, str]
+_MEMBERSHIPS: WeakKeyDictionary[SiteState, Membership] = WeakKeyDictionary()
+"""The membership of each state that has been evaluated, because the following states depend on it."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -82,9 +85,20 @@ class Assessment:
     def _corosync(self) -> list[Need]:
         return list(corosync_needs(self.state))
 
-    @cached_property
+    @property
     def membership(self) -> Membership:
         """The memberships, the quorum and the fencing. A link whose state is unknown counts as working."""
+        # The earlier states are evaluated in a loop, because a long rollout would exceed the recursion limit.
+        pending = []
+        state: SiteState | None = self.state
+        while state is not None and state not in _MEMBERSHIPS:
+            pending.append(self if state is self.state else Assessment(state))
+            state = state.previous
+        for assessment in reversed(pending):
+            _MEMBERSHIPS[assessment.state] = assessment._derive_membership()
+        return _MEMBERSHIPS[self.state]
+
+    def _derive_membership(self) -> Membership:
         links: dict[frozenset[str], dict[int, list[Outcome]]] = {}
         with_device = set()
         for need in self._corosync:
@@ -101,7 +115,8 @@ class Assessment:
             if not self._mismatch(first, second)
             and self._is_connected(first, links.get(frozenset((first, second)), {}))
         ]
-        return derive_membership(self.state, pairs, with_device)
+        previous = None if self.state.previous is None else _MEMBERSHIPS[self.state.previous]
+        return derive_membership(self.state, pairs, with_device, previous)
 
     def _mismatch(self, first: str, second: str) -> str:
         running = self.state.running
@@ -202,4 +217,8 @@ class Assessment:
         reasons = dict.fromkeys(f"{result.title}: {result.reason}" for result in broken)
         if len(self.membership.partitions) > 1 and not reasons:
             return "the nodes have no corosync link in common"
-        return "; ".join(reasons) or "too few nodes are running"
+        if reasons:
+            return "; ".join(reasons)
+        if self.membership.votes.is_waiting:
+            return "wait_for_all withholds quorum until all nodes have joined"
+        return "too few nodes are running"

@@ -27,9 +27,9 @@ from multicast_harness._internal.workflows.rollout.needs.state import (
 )
 from multicast_harness._internal.workflows.rollout.needs.versions import CLUSTER, PUBLIC
 
-QUORUM, QUORUM_DEVICE = "quorum", "qdevice"
+QUORUM, QUORUM_DEVICE, SSH = "quorum", "qdevice", "ssh"
 _FIRST_PORT = 5405
-_SSH_PORT, _PROXMOX_PORT, _PCSD_PORT = 22, 8006, 2224
+SSH_PORT, _PROXMOX_PORT, _PCSD_PORT = 22, 8006, 2224
 _VRRP_GROUPS: Mapping[int, Address] = {4: IPv4Address("224.0.0.18"), 6: IPv6Address("ff02::12")}
 
 
@@ -60,7 +60,7 @@ def list_needs(state: SiteState) -> Iterator[Need]:
     """Yield the needs of the nodes on which corosync runs, except for quorum itself."""
     nodes = [node for node in state.setting.nodes if node in state.running]
     yield from corosync_needs(state)
-    yield _management(state, nodes, "ssh", "SSH between nodes", _SSH_PORT)
+    yield _management(state, nodes, SSH, "SSH between nodes", SSH_PORT)
     if state.setting.is_proxmox:
         yield _management(state, nodes, "api", "Proxmox VE API between nodes", _PROXMOX_PORT)
     else:

@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping
-from dataclasses import dataclass, replace
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 
 import networkx as nx
 
+from multicast_harness._internal.net.protocols.quorum.config import QuorumConfig
+from multicast_harness._internal.net.protocols.quorum.settling import Rings, SettledQuorum, Voter
+from multicast_harness._internal.plan.workloads.quorum_rules import convert_options
 from multicast_harness._internal.site.cluster import ClusterConfig, Program, Transport
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.rollout.needs.state import SiteState, cluster_nodes
+
+_STOPPED = SettledQuorum()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -19,6 +24,8 @@ class Membership:
     partitions: tuple[tuple[str, ...], ...]
     quorate: frozenset[str]
     fenced: tuple[str, ...]
+    votes: SettledQuorum = field(compare=False, repr=False)
+    """The state of votequorum on each node, from which the next step continues."""
 
     @property
     def is_whole(self) -> bool:
@@ -64,25 +71,29 @@ def incompatibility(own: ClusterConfig, other: ClusterConfig) -> str:
 
 
 def derive_membership(
-    state: SiteState, pairs: Collection[tuple[str, str]], with_device: Collection[str]
+    state: SiteState,
+    pairs: Collection[tuple[str, str]],
+    with_device: Collection[str],
+    previous: Membership | None,
 ) -> Membership:
-    """Return the membership if the given pairs of nodes are connected, and some nodes reach the quorum
-    device.
+    """Return the membership if some pairs of nodes are connected, and some nodes reach the quorum device.
+
+    ``previous`` is the membership before the last step. Without it, the cluster is assumed to have been
+    whole once, so that wait_for_all is satisfied.
     """
     graph: nx.Graph[str] = nx.Graph(list(pairs))
     graph.add_nodes_from(state.running)
     order = {node: index for index, node in enumerate(state.setting.nodes)}
     partitions = [tuple(sorted(each, key=order.__getitem__)) for each in _cliques(graph, order)]
     partitions.sort(key=lambda each: (-len(each), order[each[0]]))
-    favoured = next((each for each in partitions if not set(each).isdisjoint(with_device)), ())
-    quorate: set[str] = set()
-    for members in partitions:
-        quorate.update(
-            node
-            for node in members
-            if _has_quorum(state.running, node, members, members == favoured and node in with_device)
-        )
-    membership = Membership(partitions=tuple(partitions), quorate=frozenset(quorate), fenced=())
+    if previous is None:
+        everyone = [node for node in order if node in state.running]
+        votes = _STOPPED.advance(_rings(state, [everyone], everyone))
+    else:
+        votes = previous.votes
+    votes = votes.advance(_rings(state, partitions, with_device))
+    quorate = votes.quorate
+    membership = Membership(partitions=tuple(partitions), quorate=quorate, fenced=(), votes=votes)
     policy = state.setting.policy if state.is_armed else ""
     # Pacemaker's quorate partitions race to fence each other, and a partition without quorum fences no node.
     is_race = membership.is_split_brain and policy != "proxmox"
@@ -109,35 +120,37 @@ def _cliques(graph: nx.Graph[str], order: Mapping[str, int]) -> Iterator[set[str
         yield members
 
 
-def _has_quorum(
-    running: Mapping[str, ClusterConfig], node: str, members: Collection[str], has_device: bool
-) -> bool:
-    """Apply the rules of votequorum(5). The nodes of a ring adopt the highest expected votes among them."""
-    config = running[node]
-    votes = sum(_votes(running[member], member) for member in members)
-    expected = max(_expected_votes(running[member]) for member in members)
-    votes += _device_votes(config) if has_device else 0
-    if config.two_node and len(config.nodes) == 2 and config.quorum.device is None:
-        return True
-    if config.quorum.auto_tie_breaker and 2 * votes == expected:
-        ids = {name: entry.node_id or 0 for name, entry in cluster_nodes(config).items()}
-        choice = config.quorum.auto_tie_breaker_node
-        winner = (max if choice == "highest" else min)(ids.values()) if isinstance(choice, str) else choice[0]
-        return any(ids.get(member) == winner for member in members)
-    return 2 * votes > expected
+def _rings(state: SiteState, partitions: Sequence[Sequence[str]], with_device: Collection[str]) -> Rings:
+    """Describe the members of each partition for the quorum services."""
+    distinct = {id(config): config for config in state.running.values()}
+    settings = {key: _quorum_config(config, state.setting.nodes) for key, config in distinct.items()}
+    rings = []
+    for members in partitions:
+        voters = []
+        for node in members:
+            config = state.running[node]
+            names = list(cluster_nodes(config))
+            if node not in names:
+                continue  # A reload has removed the node from its own list, so it has no votes.
+            own = settings[id(config)]
+            voter = Voter(
+                name=node,
+                node_id=own.node_ids[names.index(node)],
+                config=own,
+                reaches_device=own.device is not None and node in with_device,
+            )
+            voters.append(voter)
+        if voters:
+            rings.append(tuple(voters))
+    return tuple(rings)
 
 
-def _votes(config: ClusterConfig, node: str) -> int:
-    entry = cluster_nodes(config).get(node)
-    return entry.votes if entry else 0
-
-
-def _device_votes(config: ClusterConfig) -> int:
-    device = config.quorum.device
-    if device is None:
-        return 0
-    return device.votes or (len(config.nodes) - 1 if device.algorithm == "lms" else 1)
-
-
-def _expected_votes(config: ClusterConfig) -> int:
-    return config.quorum.expected_votes or sum(node.votes for node in config.nodes) + _device_votes(config)
+def _quorum_config(config: ClusterConfig, all_nodes: Sequence[str]) -> QuorumConfig:
+    """Return the quorum settings of a file. A node without an ID is numbered by its place in the site."""
+    entries = cluster_nodes(config)
+    return convert_options(
+        replace(config.quorum, expected_votes=config.expected_votes),
+        node_ids=tuple(entry.node_id or all_nodes.index(name) + 1 for name, entry in entries.items()),
+        votes=tuple(entry.votes for entry in entries.values()),
+        two_node=config.two_node,
+    )

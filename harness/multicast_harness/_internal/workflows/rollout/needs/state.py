@@ -9,7 +9,7 @@ from ipaddress import ip_address
 
 from multicast_harness._internal.ingest.draft.nodes import node_name
 from multicast_harness._internal.ingest.draft.site_network.builder import SiteLayout
-from multicast_harness._internal.ingest.draft.site_network.hosts import Host
+from multicast_harness._internal.ingest.draft.site_network.hosts import Host, Uplink
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.ingest.draft.site_network.wiring import STAND_IN, Cable, Card, SwitchLink
 from multicast_harness._internal.ingest.node_firewalls import (
@@ -73,6 +73,8 @@ class SiteState:
     off: frozenset[str] = frozenset()
     is_armed: bool = True
     outage: Outage = field(default_factory=Outage)
+    previous: SiteState | None = field(default=None, repr=False)
+    """The state before the last step, on which quorum depends. It is None at the start of a rollout."""
 
     @property
     def config(self) -> ClusterConfig:
@@ -99,7 +101,7 @@ class SiteState:
 
     def layout(self) -> SiteLayout:
         """Return the switches and their cables, regardless of which devices have power."""
-        uplinks = {}
+        uplinks: dict[Card, Uplink] = {}
         for host in self.hosts.values():
             for uplink in host.uplinks.values():
                 uplinks |= {Card(host.name, name): uplink for name in uplink.cards}

@@ -26,12 +26,21 @@ from multicast_harness._internal.ingest.draft.site_network.wiring import (
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.scenario.values import LARGEST_MTU
 from multicast_harness._internal.site.devices import STANDARD_MTU, AclEntry, Port
+from multicast_harness._internal.site.link_rules import (
+    UNTAGGED,
+    VlanMembership,
+    is_lacp_mismatch,
+    lacks_lacp_partner,
+)
 from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
 from multicast_harness._internal.site.port_trees import port_tree
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 
 _AUTO_EDGE_S = 3.0
 """The time after which a rapid spanning tree treats a port without BPDUs as an edge port (IEEE 802.1D)."""
+_ACTIVE = "active"
+_HOST_MODES = {Bundling.LACP: _ACTIVE, Bundling.STATIC: "off", Bundling.NONE: ""}
+"""The LACP mode of a host's uplink. A Linux bond in 802.3ad mode is active by default."""
 PortKey = tuple[str, str]
 """Identifies a port across changes of its settings: a switch or an MLAG pair, and a name."""
 
@@ -66,6 +75,8 @@ class ActivePort:
     mtu: int = LARGEST_MTU
     cards: tuple[Card, ...] = ()
     bundling: Bundling = Bundling.NONE
+    lacp: str = ""
+    """The mode of a configured LAG: active, passive or off. It is empty for any other port."""
     is_fast: bool = False
     acl_in: AccessList | None = None
     acl_out: AccessList | None = None
@@ -75,14 +86,22 @@ class ActivePort:
     location: str = field(default="", compare=False)
     is_guess: bool = False
 
+    @property
+    def _membership(self) -> VlanMembership:
+        return VlanMembership(untagged=self.untagged, allows=self.vlans.__contains__)
+
     def vlan(self, tag: int | None) -> int | None:
         """Return the VLAN that the port exchanges with a tag, or None if the port drops such frames."""
-        vlan = self.untagged if tag is None else None if tag == self.untagged else tag
-        return vlan if vlan in self.vlans and not self.fault else None
+        membership, wire_tag = self._membership, tag or UNTAGGED
+        vlan = membership.ingress(wire_tag)
+        # The replies must have the same tag. A trunk accepts its native VLAN's tag, but does not send it.
+        if self.fault or vlan is None or membership.egress(vlan) != wire_tag:
+            return None
+        return vlan
 
     def tag(self, vlan: int) -> int | None:
-        """Return the tag that the frames of a VLAN have on the link."""
-        return None if vlan == self.untagged else vlan
+        """Return the tag that the frames of one of the port's VLANs have on the link."""
+        return self._membership.egress(vlan) or None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -194,6 +213,7 @@ class Switching:
             untagged=untagged_vlan(group),
             mtu=min(size or STANDARD_MTU for size in (*sizes, *(own.mtu for own in groups.values()))),
             bundling=lag_bundling(group),
+            lacp=_lacp_mode(groups.values()),
             is_fast=group.lacp_rate == "fast",
             acl_in=_access_list(switch, group.acl_in),
             acl_out=_access_list(switch, group.acl_out),
@@ -281,8 +301,8 @@ class Switching:
         known = {key: self._configured_port(ends, faces_host=False) for key, ends in members.items() if ends}
         untagged = next((port.untagged for port in known.values()), DEFAULT_VLAN)
         near, far = (known.get(key) or self._matching_port(key, untagged) for key in keys)
-        if len(known) == len(keys) and (near.bundling is Bundling.LACP) != (far.bundling is Bundling.LACP):
-            near = replace(near, fault=f"only one of {near.title} and {far.title} runs LACP")
+        if len(known) == len(keys):
+            near = replace(near, fault=_negotiation_fault(near, far))
         return near, far
 
 
@@ -322,10 +342,29 @@ def _forward_delay_s(switch: Switch, port: Port, vlans: Collection[int], *, face
     return _AUTO_EDGE_S if tree.auto_edge else 2 * tree.forward_delay_s
 
 
+def _lacp_mode(groups: Collection[Port]) -> str:
+    """Return the mode of a LAG or an MLAG. A mode that the configuration omits is assumed to be active."""
+    modes = [group.lacp or _ACTIVE for group in groups if group.members]
+    # One active peer of an MLAG pair is enough to bring up its own members.
+    if _ACTIVE in modes:
+        return _ACTIVE
+    return next(iter(modes), "")
+
+
+def _negotiation_fault(near: ActivePort, far: ActivePort) -> str:
+    """Return the reason why the ports at the two ends of a link between switches do not form a LAG."""
+    if not is_lacp_mismatch(near.lacp, far.lacp):
+        return ""
+    if near.lacp == far.lacp:
+        return f"{near.title} and {far.title} are both in LACP passive mode"
+    return f"only one of {near.title} and {far.title} runs LACP"
+
+
 def _bundling_fault(port: ActivePort, uplinks: Collection[Uplink], cards: Sequence[Card]) -> str:
     """Return the reason why a port and the host's end of its links do not form a working link."""
     uplink, host = next(iter(uplinks)), cards[0].host
-    if port.bundling is Bundling.LACP and any(each.bundling is not Bundling.LACP for each in uplinks):
+    # A bond that has no LACP partner falls back to its first link, so only the switch's end can suspend.
+    if any(lacks_lacp_partner(port.lacp, _HOST_MODES[each.bundling]) for each in uplinks):
         return f"{port.title} runs LACP, but {uplink.name} of {host} does not"
     if port.bundling is Bundling.STATIC and uplink.bundling is not Bundling.STATIC and len(cards) > 1:
         return f"{port.title} is a static LAG, but {uplink.name} of {host} is not"

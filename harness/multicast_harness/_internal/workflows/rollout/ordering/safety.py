@@ -28,40 +28,45 @@ class Harm(NamedTuple):
 def predict_harm(
     transition: Transition, before: Assessment, after: Assessment, outsiders: frozenset[str]
 ) -> Harm | None:
-    """Describe how a step costs a node its quorum, or return None if it is safe.
+    """Describe how a step makes the cluster worse, or return None if it is safe.
 
-    ``outsiders`` names the nodes that had no quorum before the rollout.
+    A step is not safe if a node loses quorum, if a node that it starts gets no quorum, or if it causes a
+    split brain. ``outsiders`` names the nodes that had no quorum before the rollout. They may remain without
+    quorum, even across a restart, so that a broken cluster can be repaired.
     """
     if transition.is_impossible or transition.exited:
         return Harm("the step fails", transition.remarks[-1])
-    if _is_harmed(before.membership, after.membership, outsiders):
-        return Harm(
-            "; ".join(filter(None, (after.membership.problem, after.membership.consequence))), after.cause
-        )
+    excused = frozenset(outsiders | before.state.running.keys()) - before.membership.quorate
+    if _is_harmed(before.membership, after.membership, excused):
+        effects = (after.membership.problem, after.membership.consequence)
+        return Harm("; ".join(filter(None, effects)), after.cause)
+
+    if transition.interim is not None:
+        membership = Assessment(transition.interim).membership
+        stops_cluster = bool(before.membership.quorate) and not transition.interim.running
+        if stops_cluster or _is_harmed(before.membership, membership, excused):
+            restarting = join_names(transition.step.devices(Action.RESTART))
+            return Harm("all nodes lose quorum", f"too few nodes run while corosync restarts on {restarting}")
+    return _transient_harm(transition, before.membership, excused)
+
+
+def _transient_harm(transition: Transition, before: Membership, excused: frozenset[str]) -> Harm | None:
+    """Describe the harm of an interruption that lasts long enough for a new membership to form."""
     state = transition.after
-    if restarting := transition.step.devices(Action.RESTART):
-        others = {node: config for node, config in state.running.items() if node not in restarting}
-        membership = Assessment(replace(state, running=others)).membership
-        if not others or _is_harmed(before.membership, membership, outsiders):
-            return Harm(
-                "all nodes lose quorum",
-                f"too few nodes run while corosync restarts on {join_names(restarting)}",
-            )
     limit_s = min((config.token_s + config.consensus_s for config in state.running.values()), default=0.0)
     # A booting node starts corosync only when its links are up.
     booting = transition.step.devices(Action.POWER_ON)
     steady = {node: config for node, config in state.running.items() if node not in booting}
     for phase in reversed(list_phases(transition)):
-        if phase.until_s + negotiation_s(phase, state) + _LINK_RECOVERY_S >= limit_s:
-            membership = Assessment(replace(phase.state, running=steady)).membership
-            if _is_harmed(before.membership, membership, outsiders):
-                return Harm(f"{membership.problem} for a while", phase.cause)
+        if phase.until_s + negotiation_s(phase, state) + _LINK_RECOVERY_S < limit_s:
+            continue
+        membership = Assessment(replace(phase.state, running=steady)).membership
+        if _is_harmed(before, membership, excused):
+            return Harm(f"{membership.problem} for a while", phase.cause)
     return None
 
 
-def _is_harmed(before: Membership, after: Membership, outsiders: frozenset[str]) -> bool:
-    running = {node for members in after.partitions for node in members}
-    return (
-        bool(running - after.quorate - (outsiders - before.quorate))
-        or after.is_split_brain > before.is_split_brain
-    )
+def _is_harmed(before: Membership, after: Membership, excused: frozenset[str]) -> bool:
+    if after.is_split_brain and not before.is_split_brain:
+        return True
+    return any(set(members) - after.quorate - excused for members in after.partitions)

@@ -232,7 +232,8 @@ class OrderSearch:
         outdated = [node for node in running if not is_same_config(state.files[node], config)]
         if state.running.keys() - members.keys() and not is_complete:
             return  # A node must leave before the others forget it.
-        if outdated and outdated == running:
+        # Without quorum, /etc/pve is read-only, so each node needs a local copy and a restart.
+        if outdated and outdated == running and Assessment(state).membership.quorate:
             install = Step(text=text, operations=tuple(distribute(state, config)))
             needs_reload = not (
                 state.setting.is_proxmox or reload_rejection(state.running[running[0]], config)

@@ -87,6 +87,8 @@ class Transition:
     reloader: str = ""
     exited: tuple[str, ...] = ()
     is_impossible: bool = False
+    interim: SiteState | None = None
+    """The state while corosync restarts, if the step restarts it on any node."""
 
 
 def perform(state: SiteState, step: Step) -> Transition:
@@ -94,7 +96,15 @@ def perform(state: SiteState, step: Step) -> Transition:
     transition = Transition(step=step, before=state, after=state)
     for operation in step.operations:
         transition = _perform(transition, operation)
-    return transition
+    after = transition.after
+    if after is state:
+        return transition
+    restarting = step.devices(Action.RESTART)
+    if not restarting:
+        return replace(transition, after=replace(after, previous=state))
+    others = {node: config for node, config in after.running.items() if node not in restarting}
+    interim = replace(after, running=others, previous=state)
+    return replace(transition, interim=interim, after=replace(after, previous=interim))
 
 
 def _perform(done: Transition, operation: Operation) -> Transition:

@@ -68,6 +68,19 @@ def _parts(words: Sequence[str]) -> Iterator[list[str]]:
         part = [] if word == "+" else [*part, word]
 
 
+def _is_device_restart(part: Sequence[str]) -> bool:
+    return len(part) > 1 and part[0].lower() == "restart" and part[1].lower() != "corosync"
+
+
+def _expand_all(words: Sequence[str], state: SiteState) -> list[str]:
+    """Replace the word "all" with the names of the nodes that a state's cluster configuration lists."""
+    nodes = [node for node, config in state.files.items() if node in cluster_nodes(config)]
+    names: list[str] = []
+    for word in words:
+        names += nodes if word == "all" else [word]
+    return list(dict.fromkeys(names))
+
+
 class StepParser:
     """Resolves steps against the state in which they are performed. ``folders`` holds further versions."""
 
@@ -81,23 +94,40 @@ class StepParser:
         self._hosts = list(dict.fromkeys(name for state in states for name in state.hosts))
 
     def parse(self, words: Sequence[str], state: SiteState) -> list[Step]:
-        """Return the step, or the two steps of a restart. Raises StepError."""
+        """Return the step, or the several steps of a restart. Raises StepError."""
         text = shlex.join(words)
         match [word.lower() for word in words[:2]]:
             case ["wait", _] if len(words) == 2:
                 return [Step(text=text, hold_s=_duration(words[1]))]
-            case ["restart", name] if name != "corosync" and "+" not in words:
-                return self._restart(words[1:], state)
+        parts = list(_parts(words))
+        if any(map(_is_device_restart, parts)):
+            return self._restart(parts, state)
         operations: list[Operation] = []
-        for part in _parts(words):
+        for part in parts:
             operations += self._operations(part, state)
         return [Step(text=text, operations=tuple(operations))]
 
-    def _restart(self, words: Sequence[str], state: SiteState) -> list[Step]:
-        has_duration = len(words) > 2 and words[-2] == "for"
-        names = [self._device(word) for word in (words[:-2] if has_duration else words)]
-        (off,), (on,) = (self.parse(["power", position, *names], state) for position in ("off", "on"))
-        return [replace(off, hold_s=_duration(words[-1]) if has_duration else _RESTART_S), on]
+    def _restart(self, parts: Sequence[Sequence[str]], state: SiteState) -> list[Step]:
+        """Return the steps that power devices off and on. The other parts accompany the first step."""
+        names_by_duration: dict[float, list[str]] = {}
+        others: list[str] = []
+        for part in parts:
+            if not _is_device_restart(part):
+                others += ("+", *part)
+                continue
+            words, length_s = part[1:], _RESTART_S
+            if len(words) > 2 and words[-2] == "for":
+                words, length_s = words[:-2], _duration(words[-1])
+            names_by_duration.setdefault(length_s, []).extend(self._devices(words, state))
+
+        all_names = [name for names in names_by_duration.values() for name in names]
+        steps = self.parse(["power", "off", *all_names, *others], state)
+        elapsed_s = 0.0
+        for length_s, names in sorted(names_by_duration.items()):
+            steps[-1] = replace(steps[-1], hold_s=length_s - elapsed_s)
+            steps += self.parse(["power", "on", *names], state)
+            elapsed_s = length_s
+        return steps
 
     def _operations(self, words: Sequence[str], state: SiteState) -> list[Operation]:
         verb, *rest = words or [""]
@@ -122,7 +152,7 @@ class StepParser:
                 nodes = self._nodes(rest[2:], stopped if action is Action.START else list(state.running))
                 return [Operation(action=action, device=node) for node in _checked(action, nodes, state)]
             case "power", ["off" | "on", _]:
-                return list(self._power(rest[0].lower(), [self._device(word) for word in rest[1:]], state))
+                return list(self._power(rest[0].lower(), self._devices(rest[1:], state), state))
         if verb.lower() in _VERBS:
             raise StepError(
                 "the step is incomplete or has extra words; write "
@@ -146,7 +176,7 @@ class StepParser:
                 return [Operation(action=Action.COPY, device=node, config=config) for node in nodes]
             case [switch, "for", *hosts] if hosts:
                 name = self._resolve(switch, self._switches, "switch")
-                names = [self._resolve(host, self._hosts, "host") for host in hosts]
+                names = [self._resolve(host, self._hosts, "host") for host in _expand_all(hosts, source)]
                 subjects = frozenset[str]().union(
                     *(differences.ports_for(state, source, name, host) for host in names)
                 )
@@ -156,10 +186,12 @@ class StepParser:
                 subjects = differences.additions(state, source, name)
                 return [Operation(action=Action.SWITCH, device=name, source=source, subjects=subjects)]
             case [*hosts, part] if part in _HOST_PARTS and hosts:
-                names = [self._resolve(host, list(source.hosts), "host") for host in hosts]
+                names = [
+                    self._resolve(host, list(source.hosts), "host") for host in _expand_all(hosts, source)
+                ]
                 return [Operation(action=_HOST_PARTS[part], device=name, source=source) for name in names]
         operations: list[Operation] = []
-        for word in words:
+        for word in _expand_all(words, source):
             if word in _CLUSTER_FILES:
                 operations += distribute(state, self._config(state, source, is_rollback=is_rollback))
             elif word in {CLUSTER_FW, SERVICES, "keepalived.conf"}:
@@ -189,6 +221,9 @@ class StepParser:
         if list(words) == ["all"]:
             return list(everyone)
         return [self._resolve(word, self.old.setting.nodes, "node") for word in words]
+
+    def _devices(self, words: Sequence[str], state: SiteState) -> list[str]:
+        return [self._device(word) for word in _expand_all(words, state)]
 
     def _device(self, word: str) -> str:
         return self._resolve(word, [*self._switches, *self._hosts], "device")
