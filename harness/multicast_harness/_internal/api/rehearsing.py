@@ -23,6 +23,7 @@ from multicast_harness._internal.workflows.rehearsal.intermediate_states import 
     IntermediateState,
     reject_idle_steps,
 )
+from multicast_harness._internal.workflows.rehearsal.recorded_state import with_recorded_state
 from multicast_harness._internal.workflows.rehearsal.runbook import Rehearsal
 from multicast_harness._internal.workflows.rehearsal.workflow import Request, run_rehearsal
 from multicast_harness._internal.workflows.rollout.cluster_versions import NoClusterError
@@ -94,6 +95,7 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
         versions = resolve_versions([*sites, *further], fencing, options.flows, options.ignored)
     except NoClusterError as error:
         raise InputFileError(f"{error}; mcast check-change can still compare the files") from error
+    versions = with_recorded_state(versions, sites[0])
 
     states = dict(zip(folders, versions.states[2:], strict=True))
     reject_idle_steps(lines, versions.states[0], versions.states[1], states)

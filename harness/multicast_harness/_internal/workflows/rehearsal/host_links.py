@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.ingest.draft.bonds import kernel_mode
-from multicast_harness._internal.ingest.draft.site_network.hosts import Exit, Host
+from multicast_harness._internal.ingest.draft.site_network.hosts import Exit, Host, PolicyRoute
 from multicast_harness._internal.site.attachments import OVS
 from multicast_harness._internal.site.devices import Bridge, Port, Settings, State
 from multicast_harness._internal.site.hosts import OVS_INTERNAL
@@ -60,7 +60,10 @@ class _TableBuilder:
         for name in self._links.keys() & self._interfaces.keys():
             self._attach(name)
         return LinkTable(
-            links=self._links, routes=tuple(dict.fromkeys(self._routes())), vswitch=self._vswitch()
+            links=self._links,
+            routes=tuple(dict.fromkeys(self._routes())),
+            setup=self._host.recorded.commands,
+            vswitch=self._vswitch(),
         )
 
     def _add_path(self, path: Exit) -> None:
@@ -108,6 +111,20 @@ class _TableBuilder:
             if route.interface in self._links:
                 gateway = ("via", str(route.gateway)) if route.gateway else ()
                 yield str(route.destination), *gateway, "dev", route.interface, "metric", str(route.metric)
+        yield from (route.arguments for route in self._host.recorded.routes if self._is_usable(route))
+
+    def _is_usable(self, route: PolicyRoute) -> bool:
+        """Return whether the kernel accepts a recorded route in this version of the host."""
+        addresses = [own for own in self._host.addresses if own.interface in self._links]
+        if route.interface and route.interface not in self._links:
+            return False
+        if route.source and all(str(own.value.ip) != route.source for own in addresses):
+            return False
+        if route.gateway is None or route.gateway.is_link_local:
+            return True
+        return any(
+            own.interface == route.interface and route.gateway in own.value.network for own in addresses
+        )
 
     # --- Linux bridges --------------------------------------------------------------------------------------
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from multicast_harness._internal.site.hosts import BRIDGE_PORT, OPTIONS
@@ -61,11 +61,13 @@ class LinkTable:
     """The network configuration of a host.
 
     ``links`` holds the kernel's interfaces, each after its parent. ``routes`` holds the arguments of the
-    ``ip route`` commands.
+    ``ip route`` commands. ``setup`` holds the commands that run once when an interface is first used, and
+    those that run once for the whole host under an empty name.
     """
 
     links: Mapping[str, Link] = field(default_factory=dict)
     routes: tuple[tuple[str, ...], ...] = ()
+    setup: Mapping[str, Sequence[LinuxCommand]] = field(default_factory=dict)
     vswitch: VswitchTable = field(default_factory=VswitchTable)
 
 
@@ -96,6 +98,8 @@ class _Reconciler:
         self._wanted = {**unused, **new.links}
 
     def commands(self) -> Iterator[LinuxCommand]:
+        if "" not in self._old.setup:
+            yield from self._new.setup.get("", ())
         yield from (
             command("ip", "route", "del", *route)
             for route in self._old.routes
@@ -155,6 +159,8 @@ class _Reconciler:
         if self._current(name) is None and link.kind != VETH_PEER:
             parent = ("link", link.parent) if link.parent else ()
             yield command("ip", "link", "add", *parent, "name", name, "type", link.kind, *link.identity)
+        if name in self._deleted or name not in self._old.links:
+            yield from self._new.setup.get(name, ())
 
     def _attach(self, name: str, link: Link) -> Iterator[LinuxCommand]:
         if link.master and not self._keeps_master(name):

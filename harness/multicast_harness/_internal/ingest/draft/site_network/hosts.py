@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from enum import Enum, auto
 from functools import cached_property
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface
@@ -16,6 +16,7 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.attachments import OVS, Attachment, FrameTracer, Tags
 from multicast_harness._internal.site.devices import Device, Port
 from multicast_harness._internal.site.hosts import HostInterface, HostNetwork, HostRoute
+from multicast_harness._internal.site.linux_commands import LinuxCommand
 
 
 class Bundling(Enum):
@@ -66,6 +67,32 @@ class Exit:
     mtu: int
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PolicyRoute:
+    """The arguments of ``ip route`` for a route outside the main table.
+
+    The route requires its ``interface``, a ``gateway`` in a subnet of that interface, and its ``source``
+    address. Each of these is optional.
+    """
+
+    arguments: tuple[str, ...]
+    interface: str
+    gateway: Address | None
+    source: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RecordedState:
+    """The state of a host that only its archive shows. Only a lab applies it.
+
+    ``commands`` restore the kernel settings of each interface. The commands for the whole host, which
+    include its routing rules, have an empty name.
+    """
+
+    commands: Mapping[str, Sequence[LinuxCommand]] = field(default_factory=dict)
+    routes: tuple[PolicyRoute, ...] = ()
+
+
 @dataclass(frozen=True, eq=False, kw_only=True)
 class Host:
     """One version of a host. ``configuration`` is None for a stand-in, whose files are not in the input.
@@ -79,6 +106,7 @@ class Host:
     down: frozenset[str] = frozenset()
     named_address: Address | None = None
     is_router: bool = False
+    recorded: RecordedState = field(default_factory=RecordedState)
 
     @cached_property
     def tracer(self) -> FrameTracer:

@@ -86,6 +86,11 @@ class Snapshots:
             )
         self.states = share_unknown_keys(states)
 
+    @property
+    def hosts(self) -> Sequence[Host]:
+        """The parsed listings of each host."""
+        return self._hosts
+
     def compare(self, addresses: _Addresses, model: str = "") -> tuple[RecordedHost, ...]:
         """Return each host with its suspects. ``addresses`` holds the addresses that the cluster expects.
 
