@@ -133,6 +133,25 @@ variants:
       - {deliver: <stream>, to: <denied>, result: all}
       - {deliver: <stream>, to: <cut>, result: all}
       - {deliver: <stream>, to: <container>, result: all}
+  <changed>:
+    duration: 8s
+    network:
+      switches:
+        <edge>: {profile: cisco-catalyst, querier: on, vlans: [44], ports: {<port>: {vlan: 44}}}
+      links: [{between: [<switch>, <own>], vlan: 44}, [<switch>, <edge>]]
+      nodes: {<denied>: {on: "<edge>:<port>"}}
+    timeline:
+      - {at: 1s, configure: {switches: {<edge>: {vlans: {44: {name: <renamed>}}}}}}
+      - {at: 1s, configure: {switches: {<edge>: {ports: {<spare>: {mtu: 1400}}}}}}
+      - {at: 1s, configure: {switches: {<edge>: {acls: {<unused>: [{action: permit}]}}}}}
+      - at: 2s
+        configure:
+          nodes: {<denied>: {on: "<edge>:<newport>"}}
+          switches:
+            <edge>:
+              acls: {<newacl>: [{action: deny, line: "<newfile>.cfg:7"}]}
+              ports: {<newport>: {vlan: 44, acl_out: <newacl>, lines: {acl_out: "<changefile>.cfg:3"}}}
+    expect: [{deliver: <stream>, to: <denied>, result: all}]
   <fix>:
     role: fix
     network: {switches: {<switch>: {querier: on}}}
@@ -301,6 +320,7 @@ def leaked(text, found):
         (["overlay"], "engineer", "<vxlan>", "233.252.0."),
         (["named"], "engineer", "<portfile>", "is shut down"),
         (["named"], "customer", "<shut>", "is shut down"),
+        (["changed"], "engineer", "<renamed>", "configure"),
         (["savedvariant"], "engineer", "<<comment>>", "-m comment --comment"),
         (["savedvariant"], "customer", "<chain>", "drops the datagram in its firewall"),
         (["typedvariant"], "engineer", "<<remark>>", "iptables -A INPUT -d 233.252.0."),

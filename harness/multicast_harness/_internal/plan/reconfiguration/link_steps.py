@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 from multicast_harness._internal.plan.reconfiguration.states import PlannedState
 from multicast_harness._internal.plan.reconfiguration.union import NetworkUnion
 from multicast_harness._internal.plan.reconfiguration.wire_states import ImpairmentStore, PlugStates
+from multicast_harness._internal.plan.resolve.device_names import chassis_of
 from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc
 from multicast_harness._internal.plan.steps.cable_steps import LinkSteps
 from multicast_harness._internal.plan.steps.changes import Change
@@ -28,7 +29,7 @@ from multicast_harness._internal.plan.topology.wires import Wire, WireKey
 from multicast_harness._internal.plan.types.actions import ActionKind
 from multicast_harness._internal.plan.types.devices import End, ImpairedEnd
 from multicast_harness._internal.plan.types.impairment import Impairment
-from multicast_harness._internal.plan.types.live_ports import address_only_interfaces, by_interface
+from multicast_harness._internal.plan.types.live_ports import LivePort, address_only_interfaces, by_interface
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -119,6 +120,28 @@ class ChangingLinkSteps(LinkSteps):
                 is_down = self._plugs.is_unplugged(wire) or self._plugs.is_shut(wire)
                 found[wire.host, wire.standby_member] = not is_down and self._power.are_on(wire.devices)
         return found
+
+    def bypassed_peer_links(self) -> Iterator[tuple[str, str]]:
+        """Yield the MLAG pairs in which frames need a peer link that does not carry their VLAN.
+
+        A lab forwards all frames of a live MLAG port on one peer. A real pair needs the peer link as soon as
+        a member is down.
+        """
+        shared = [port for port in self._network.wiring.live_ports if len(_switches_of(port)) > 1]
+        if not shared:
+            return
+        connected: set[tuple[str, str]] = set()
+        for link in self._link_states().values():
+            if link.is_up:
+                near, far = (end.device for end in link.lane)
+                connected |= {(near, chassis_of(far)), (far, chassis_of(near))}
+        up_hosts = {device for device, _ in connected}
+        for port in shared:
+            own, peer = _switches_of(port)[:2]
+            reached = {member.switch for member in port.members if member.host in up_hosts}
+            lacks_vlan = any((vlan.switch, peer) not in connected for vlan in port.vlans)
+            if len(reached) == 1 and lacks_vlan and self._power.are_on((own, peer)):
+                yield own, peer
 
     # --- link steps ---------------------------------------------------------------------------------------
 
@@ -287,6 +310,10 @@ class ChangingLinkSteps(LinkSteps):
         if changed:
             text = "configure: the impairments follow the changed links"
             yield Change(kind=ActionKind.IMPAIR, text=text, impaired=tuple(changed))
+
+
+def _switches_of(port: LivePort) -> list[str]:
+    return list(dict.fromkeys(member.switch for member in port.members))
 
 
 def _without_effect(link: str, reason: str, *, up: bool) -> Change:

@@ -51,6 +51,7 @@ class ConfigureSteps:
         self._transitions = {transition.index: transition for transition in union.transitions}
         self._initial_carriers = self._carriers = links.bond_carriers()
         self._carrier_changes: dict[str, list[CarrierChange]] = {}
+        self._bypassed: set[tuple[str, str]] = set()
 
     def changes(self, written: Configure, loc: Loc) -> tuple[Change, ...]:
         """Return the changes of the step at ``loc``, with the link ends of the union."""
@@ -83,10 +84,20 @@ class ConfigureSteps:
         """Translate the link ends of another step's change from the current state to the union."""
         return self._links.in_union(change)
 
+    def finish_step(self, at_s: float, loc: Loc, line: int) -> None:
+        """Record the effects that the latest step, of any kind, has on bonds and MLAG pairs."""
+        self._follow_carriers(at_s, line)
+        before, self._bypassed = self._bypassed, set(self._links.bypassed_peer_links())
+        for own, peer in sorted(self._bypassed - before):
+            reason = (
+                f"an MLAG member is down while the peer link of {own} and {peer} lacks one of its VLANs, but "
+                "the frames on the remaining member bypass the peer link"
+            )
+            self._errors.assume(loc, AssumptionCode.MLAG_SIMPLIFIED, reason)
+
     # --- active-backup bonds ------------------------------------------------------------------------------
 
-    def follow_carriers(self, at_s: float, line: int) -> None:
-        """Record the bond members whose carrier the latest step has changed."""
+    def _follow_carriers(self, at_s: float, line: int) -> None:
         before, self._carriers = self._carriers, self._links.bond_carriers()
         for (node, interface), up in self._carriers.items():
             if up != before[node, interface]:

@@ -34,6 +34,7 @@ class ErrorCollector:
         self._variant = variant
         self._found: list[Problem] = []
         self._count = 0
+        self._lines: dict[Loc, str] = {}
         self.assumptions: list[Assumption] = []
 
     def __len__(self) -> int:
@@ -72,8 +73,10 @@ class ErrorCollector:
 
         The directory is omitted, so the result is the same on every host.
         """
-        place = self._variant.where(loc)
-        return f"{place.file.name}:{place.line}"
+        if loc not in self._lines:
+            place = self._variant.where(loc)
+            self._lines[loc] = f"{place.file.name}:{place.line}"
+        return self._lines[loc]
 
     def add_all(self, loc: Loc, found: Iterable[tuple[str, str]]) -> None:
         """Add a validation error for each (key, message) pair.

@@ -8,6 +8,7 @@ from __future__ import annotations
 import hashlib
 import json
 from collections.abc import Iterator
+from dataclasses import replace
 from enum import Enum
 from functools import cache
 from ipaddress import IPv4Address, IPv6Address
@@ -114,8 +115,11 @@ def _plain(value: Any) -> Any:
 
 
 def describe(plan: Plan) -> str:
-    """Format a plan as text: devices, ports, timers (in scenario and lab time), times and expectations."""
-    return "\n".join(_lines(plan)) + "\n"
+    """Format a plan as text: devices, ports, timers (in scenario and lab time), times and expectations.
+
+    If ``configure`` steps change the network, the text describes its initial state.
+    """
+    return "\n".join(_lines(replace(plan.network_after(0), actions=plan.actions))) + "\n"
 
 
 def _lines(plan: Plan) -> Iterator[str]:

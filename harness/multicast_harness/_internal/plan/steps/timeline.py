@@ -160,7 +160,7 @@ class Timeline:
                 )
                 actions.extend(self._with_tree(action, loc))
             if self._configure is not None:
-                self._configure.follow_carriers(at_s, variant.where(loc).line)
+                self._configure.finish_step(at_s, loc, variant.where(loc).line)
         if self._tree is not None:
             actions.extend(self._tree.until())
         actions.extend(self._aggregate_actions(math.inf, variant))

@@ -8,6 +8,9 @@ from multicast_harness._internal.plan.types.devices import End, PlanLink, PlanSw
 from multicast_harness._internal.plan.types.disconnections import Disconnection
 from multicast_harness._internal.plan.types.live_ports import LivePort
 
+_MAX_SHOWN_LENGTH = 40
+"""The length of the longest value that the description of a change contains."""
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ChangedSetting:
@@ -35,6 +38,8 @@ class ChangedSetting:
         subject = f"{self.device} {'.'.join(self.path[2:])}"
         if not self.after:
             return f"{subject} removed"
+        if self.after == "{}" or max(len(self.before), len(self.after)) > _MAX_SHOWN_LENGTH:
+            return f"{subject} {'changed' if self.before else 'added'}"
         if not self.before:
             return f"{subject}: {self.after}"
         return f"{subject}: {self.before} -> {self.after}"

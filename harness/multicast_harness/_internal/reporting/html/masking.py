@@ -18,6 +18,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import fields, is_dataclass, replace
 from enum import Enum
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address
+from itertools import pairwise
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -29,6 +30,9 @@ from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.reporting.html.vocabulary import is_allowed, is_generic_interface
 from multicast_harness._internal.scenario.profiles.loader import is_file
 
+_NAMED_SECTIONS = {"ports": "port", "storm_control": "port", "acls": "name"}
+"""The settings of a switch whose keys the user chooses, with the role of those keys."""
+_TEXT_VALUE = re.compile(r"\W*[^\W\d]")
 Held = TypeVar("Held")
 Address = IPv4Address | IPv6Address
 
@@ -282,6 +286,7 @@ def _names(plan: Plan) -> Iterator[tuple[str, str]]:
             yield "platform", switch.title
         yield from (("port", port.name) for port in switch.ports if not is_generic_interface(port.name))
     yield from _configured_names(plan)
+    yield from _changed_names(plan)
     yield from (("VXLAN", vxlan.name) for vxlan in plan.vxlans)
     yield from (("traffic", stream.name) for stream in plan.streams)
     yield from (("traffic", tool.name) for tool in plan.tools)
@@ -296,9 +301,10 @@ def _names(plan: Plan) -> Iterator[tuple[str, str]]:
 
 def _configured_names(plan: Plan) -> Iterator[tuple[str, str]]:
     """Yield the names of ports, ACLs and files that a plan has taken from switch configurations."""
-    names = [("port", fault.port) for fault in plan.disconnections]
-    lines = [fault.line for fault in plan.disconnections]
-    for switch in plan.switches:
+    faults = [*plan.disconnections, *(fault for state in plan.states for fault in state.disconnections)]
+    names = [("port", fault.port) for fault in faults]
+    lines = [fault.line for fault in faults]
+    for switch in plan.switches_ever:
         for port in switch.ports:
             names += (("port", name) for name in (port.label, *port.members))
             lines += (port.line, *(line for _, line in port.lines))
@@ -309,6 +315,27 @@ def _configured_names(plan: Plan) -> Iterator[tuple[str, str]]:
             if packet_filter.kind is FilterKind.FIREWALL:
                 yield from _firewall_names("\n".join(rule.text for rule in packet_filter.rules))
     names += (("file", line.rpartition(":")[0] or line) for line in lines)
+    yield from _identifying(names)
+
+
+def _changed_names(plan: Plan) -> Iterator[tuple[str, str]]:
+    """Yield the names and free text in the settings that ``configure`` steps change."""
+    names = []
+    for step in plan.configure_steps:
+        for setting in step.settings:
+            names.append(("file", setting.line.rpartition(":")[0] or setting.line))
+            for section, key in pairwise(setting.path):
+                if section in _NAMED_SECTIONS:
+                    names.append((_NAMED_SECTIONS[section], key))
+            if setting.path[-1] != "on":  # The place of a cable consists of names that are known already.
+                # A value that starts with a digit is a number, an address or a list of VLANs.
+                values = (value for value in (setting.before, setting.after) if _TEXT_VALUE.match(value))
+                names += (("name", value) for value in values)
+    yield from _identifying(names)
+
+
+def _identifying(names: Iterable[tuple[str, str]]) -> Iterator[tuple[str, str]]:
+    """Yield the (role, name) pairs whose name is neither a generic interface name nor an ordinary word."""
     for role, name in dict.fromkeys(names):
         if not is_generic_interface(name.replace(" ", "")) and not (name.isalpha() and is_allowed(name)):
             yield role, name
