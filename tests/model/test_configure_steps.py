@@ -218,6 +218,12 @@ def test_fault_of_a_trunk_applies_to_its_new_vlan(tmp_path, fault):
     assert failed_windows(tmp_path, steps, [("twenty", 0, 199, "none")]) == []
 
 
+@pytest.mark.parametrize("fault", ["silence: {between: [sw1.10, sw2.10]}", "link_down: [sw1.10, sw2.10]"])
+def test_fault_of_one_vlan_does_not_apply_to_a_new_vlan(tmp_path, fault):
+    windows = [("ten", 11, 199, "none"), ("twenty", 180, 199, "all")]
+    assert failed_windows(tmp_path, [(10.5, fault), (20.5, ADD_TWENTY)], windows) == []
+
+
 def test_change_of_a_switch_without_power_takes_effect_at_power_on(tmp_path):
     steps = [(10.5, "power_off: sw1"), (20.5, ADD_TWENTY), (30.5, "power_on: sw1")]
     assert failed_windows(tmp_path, steps, [("twenty", 0, 30, "none"), ("twenty", 180, 199, "all")]) == []

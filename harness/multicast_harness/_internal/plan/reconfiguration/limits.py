@@ -7,6 +7,7 @@ from collections.abc import Hashable, Iterator, Sequence
 from multicast_harness._internal.errors import Problem, ScenarioError
 from multicast_harness._internal.plan.resolve.device_names import is_cable
 from multicast_harness._internal.plan.topology.network import PlannedNetwork
+from multicast_harness._internal.plan.topology.ports import Place
 from multicast_harness._internal.plan.types.devices import PlanSwitch
 from multicast_harness._internal.plan.types.live_ports import address_only_interfaces, by_interface
 from multicast_harness._internal.scenario.loader import LoadedVariant
@@ -117,8 +118,8 @@ def _changed_bridge_bonds(before: PlannedNetwork, after: PlannedNetwork) -> Iter
         yield f"a configure step cannot change the VLANs of the active-backup bond {bond}; {_USE_VARIANTS}"
 
 
-def _bridge_bond_links(network: PlannedNetwork) -> set[tuple[str, tuple[str, str], tuple[str, str]]]:
-    found = set()
+def _bridge_bond_links(network: PlannedNetwork) -> set[tuple[str, Place, Place]]:
+    found: set[tuple[str, Place, Place]] = set()
     for bond in network.bonds:
         if bond.stem is not None:
             found.update((bond.device.chassis, link.a, link.b) for link in bond.links)
