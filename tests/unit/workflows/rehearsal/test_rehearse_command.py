@@ -91,16 +91,6 @@ def test_restart_of_a_host_that_may_be_a_hypervisor_is_not_rehearsed():
     assert str(interfaces) in [item.file for item in result.unapplied]
 
 
-def test_switch_step_of_a_multicast_cluster_is_not_rehearsed():
-    config = Path("running/corosync.conf")
-    text = config.read_text(encoding="utf-8").replace("secauth: on", "secauth: off")
-    config.write_text(text.replace("totem {", "totem {\n  transport: udp"), encoding="utf-8")
-
-    result = rehearse("running", step=["restart oak"], lab=False)
-
-    assert str(config) in [item.file for item in result.unapplied]
-
-
 def test_steps_file_in_the_new_folder_is_not_a_change():
     shutil.copytree("running", "same")
     Path("same/steps.txt").write_text("restart corosync on hv1\n", encoding="utf-8")

@@ -33,6 +33,13 @@ class RunHealth:
     symptom: Symptom = field(default_factory=Symptom)
     views: Mapping[str, frozenset[View]] = field(default_factory=dict)
     links: Mapping[str, frozenset[frozenset[DownLink]]] = field(default_factory=dict)
+    stalled: frozenset[str] = frozenset()
+    """The nodes on which messages were delayed."""
+
+    def is_working(self, node: str) -> bool:
+        """Return whether a node had quorum and delivered its messages throughout the period."""
+        views = self.views.get(node, ())
+        return bool(views) and all(view.is_quorate for view in views) and node not in self.stalled
 
     @property
     def is_healthy(self) -> bool:
@@ -82,7 +89,8 @@ def measure_health(
     states = [links_by_node(history, cluster, at_s, names) for at_s in (since_s, *sorted(changes_s), until_s)]
     links = {names[node]: [state[names[node]] for state in states if state] for node in running}
     pauses = availability.pauses_between(since_s, until_s)
-    is_stalled = any(pause.length_s > availability.regular_s + _STALL_S for pause in pauses)
+    stalled = {names[pause.node] for pause in pauses if pause.length_s > availability.regular_s + _STALL_S}
+    is_stalled = bool(stalled)
     is_stalled |= any(history.clusters.changes(cluster.number, node, since_s, until_s) for node in running)
     has_all = all(view[-1].count == len(cluster.hosts) for view in views.values())
     symptom = Symptom(
@@ -97,6 +105,7 @@ def measure_health(
         symptom=symptom,
         views={node: frozenset(seen) for node, seen in views.items()},
         links={node: frozenset(seen) for node, seen in links.items() if seen},
+        stalled=frozenset(stalled),
     )
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from multicast_harness._internal.analysis.observations.history import History
@@ -17,6 +17,8 @@ from multicast_harness._internal.analysis.verdicts.redundancy import (
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.text import join_names
+from multicast_harness._internal.workflows.health.measurement import RunHealth, measure_health
+from multicast_harness._internal.workflows.rehearsal.lab_daemon import describe_failed_start, has_hidden_split
 from multicast_harness._internal.workflows.rehearsal.scenario import RehearsalScenario
 from multicast_harness._internal.workflows.rehearsal.schedule import Slot
 from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment, NeedResult
@@ -26,6 +28,8 @@ from multicast_harness._internal.workflows.rollout.ordering.safety import Harm, 
 from multicast_harness._internal.workflows.rollout.ordering.steps import Action
 
 _Period = tuple[float, float]
+_RECOVERY_S = 2.0
+"""The time, in addition to the interval between messages, for which a node must work to count as healthy."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -34,7 +38,8 @@ class StepResult:
 
     ``during`` names the needs that are interrupted only while the step takes effect. ``stall_s`` is the
     longest time without a message, or None without a replica. ``fencing`` is the outcome for the node that
-    came closest to being fenced. ``inquorate`` and ``stalls`` hold the periods for each node.
+    came closest to being fenced. ``inquorate`` and ``stalls`` hold the periods for each node. ``deadline_s``
+    is the time within which the next step must follow, or None if the state may last.
     """
 
     slot: Slot
@@ -51,6 +56,7 @@ class StepResult:
     fenced: tuple[str, ...] = ()
     inquorate: Mapping[str, Sequence[_Period]] = field(default_factory=dict)
     stalls: Mapping[str, Sequence[_Period]] = field(default_factory=dict)
+    deadline_s: float | None = None
 
 
 def predict(slots: Sequence[Slot], assessments: Sequence[Assessment]) -> list[StepResult]:
@@ -84,19 +90,31 @@ def predict(slots: Sequence[Slot], assessments: Sequence[Assessment]) -> list[St
 
 
 class Observer:
-    """Corrects the predictions with the records of a run. A need counts as met only if both agree."""
+    """Corrects the predictions with the records of a run. A need counts as met only if both agree.
+
+    A node that does not work before the first step is *excused* until it works, so that a repair is not
+    blamed for the fault that it repairs.
+    """
 
     def __init__(self, scenario: RehearsalScenario, history: History) -> None:
         self._scenario, self._history = scenario, history
         self._cluster = next(tool for tool in history.plan.tools if isinstance(tool, PlanCorosync))
         self._availability = Availability(history, self._cluster)
         self._quorate = {node: self._availability.quorate(node) for node in self._cluster.hosts}
-        start = scenario.assessments[0]
-        self._outsiders = set(start.state.running) - start.membership.quorate
+        start = scenario.slots[0]
+        health = self._measure(start)
+        self._excused = {node for node in start.transition.after.running if not health.is_working(node)}
+        self._was_split = self._is_split(start, start.transition.after.running.keys() - self._excused)
 
     def results(self, predictions: Sequence[StepResult]) -> Iterator[StepResult]:
         """Yield the result of each slot, in order."""
         return map(self._observe, predictions)
+
+    def _measure(self, slot: Slot) -> RunHealth:
+        """Return the health of the cluster just before a step is checked."""
+        since_s = max(slot.at_s, slot.check_s - self._availability.regular_s - _RECOVERY_S)
+        names = {node: node for node in self._cluster.hosts}
+        return measure_health(self._history, self._cluster, (since_s, slot.check_s), names)
 
     def _observe(self, predicted: StepResult) -> StepResult:
         slot = predicted.slot
@@ -110,14 +128,16 @@ class Observer:
         inquorate |= {node: [(since_s, slot.end_s)] for node in outside if node in started}
         stalls: dict[str, list[_Period]] = {}
         for pause in self._availability.pauses_between(since_s, slot.end_s):
-            if pause.node in steady:
+            if pause.node in steady or (pause.node in running and pause.until_s > slot.check_s):
                 stalls.setdefault(pause.node, []).append((pause.from_s, pause.until_s))
-        longest_s = max(
-            (until_s - from_s for periods in stalls.values() for from_s, until_s in periods), default=0.0
-        )
+        longest_s = 0.0
+        for node in stalls.keys() - self._excused:
+            longest_s = max(longest_s, *(until_s - from_s for from_s, until_s in stalls[node]))
+        health = self._measure(slot)
+        problem = self._lasting_problem(slot, health, outside, stalls)
         result = replace(
             predicted,
-            needs=dict(self._needs(predicted, outside)),
+            needs=dict(self._needs(predicted, problem)),
             during=self._interrupted(predicted),
             remarks=tuple(self._remarks(slot)),
             stall_s=longest_s,
@@ -127,10 +147,44 @@ class Observer:
         )
         result = self._with_fencing(result, since_s)
         harm = self._harm(result, outside)
-        self._outsiders.intersection_update(outside)
-        if harm and predicted.cause:
-            harm = f"{harm} ({predicted.cause})"
-        return replace(result, harm=harm)
+        self._excused -= {node for node in running if health.is_working(node)}
+        self._was_split &= self._is_split(slot, transition.after.running)
+        if harm:
+            cause = describe_failed_start(self._history, slot.at_s, slot.end_s) or predicted.cause
+            return replace(result, harm=str(Harm(harm, cause)))
+        if has_hidden_split(transition.after):
+            return replace(result, needs={**result.needs, QUORUM: predicted.needs[QUORUM]})
+        if slot.is_cut_short and predicted.harm:  # The cluster survives this state only for a while.
+            return replace(result, harm="", deadline_s=transition.step.hold_s)
+        return replace(result, harm="")
+
+    def _lasting_problem(
+        self, slot: Slot, health: RunHealth, outside: Sequence[str], stalls: Mapping[str, Sequence[_Period]]
+    ) -> str:
+        """Describe how the cluster is unhealthy when a step is checked, or return an empty string."""
+        running = slot.transition.after.running
+        if outside:
+            return f"{join_names(outside)} {_verb(outside)} without quorum"
+        if self._is_split(slot, running):
+            return "the cluster splits into parts that all have quorum"
+        # A broken cluster can alternate between states, so it must have worked for a while.
+        unstable = [node for node in running if node in self._excused and not health.is_working(node)]
+        if stalled := self._still_stalled(slot, stalls) or unstable:
+            return f"messages to {join_names(stalled)} are stalled"
+        return ""
+
+    def _is_split(self, slot: Slot, nodes: Iterable[str]) -> bool:
+        rings = {self._history.clusters.members(self._cluster.number, node, slot.check_s) for node in nodes}
+        return len(rings) > 1
+
+    def _still_stalled(self, slot: Slot, stalls: Mapping[str, Sequence[_Period]]) -> list[str]:
+        """Return the nodes whose messages are overdue when a step is checked."""
+        overdue_s = slot.check_s - self._availability.regular_s
+        nodes = []
+        for node, periods in stalls.items():
+            if any(from_s < overdue_s and until_s > slot.check_s for from_s, until_s in periods):
+                nodes.append(node)
+        return nodes
 
     def _with_fencing(self, result: StepResult, since_s: float) -> StepResult:
         slot = result.slot
@@ -140,7 +194,7 @@ class Observer:
         relevant = [
             found
             for found in outcomes
-            if found.node in slot.transition.after.running and found.node not in self._outsiders
+            if found.node in slot.transition.after.running and found.node not in self._excused
         ]
         # An outage that an earlier step has begun counts only for that step.
         own = [
@@ -154,20 +208,13 @@ class Observer:
         return replace(result, fencing=max(decided, key=severity, default=None), fenced=tuple(fenced))
 
     def _harm(self, result: StepResult, outside: Sequence[str]) -> str:
-        slot, log = result.slot, self._history.clusters
-        lost = [node for node in outside if node not in self._outsiders]
+        slot = result.slot
+        lost = [node for node in outside if node not in self._excused]
         briefly = [
-            node for node in result.inquorate if node not in self._outsiders and not slot.is_final_restart
+            node for node in result.inquorate if node not in self._excused and not slot.is_final_restart
         ]
-        running = [node for node in slot.transition.after.running if node not in self._outsiders]
-        rings = {log.members(self._cluster.number, node, slot.check_s) for node in running}
-        stalled = [
-            node
-            for node, periods in result.stalls.items()
-            if node in running
-            and periods[-1][0] < slot.check_s - self._availability.regular_s
-            and periods[-1][1] > slot.check_s
-        ]
+        running = [node for node in slot.transition.after.running if node not in self._excused]
+        stalled = [node for node in self._still_stalled(slot, result.stalls) if node in running]
         fate = f"; {join_names(result.fenced)} {_verb(result.fenced)} fenced" if result.fenced else ""
         if lost:
             return f"{join_names(lost)} {_verb(lost)} without quorum after the step{fate}"
@@ -177,7 +224,7 @@ class Observer:
         restarting = slot.transition.step.devices(Action.RESTART)
         if running and not slot.is_final_restart and set(restarting).issuperset(running):
             return f"all nodes are without quorum while they restart{fate}"
-        if len(rings) > 1:
+        if self._is_split(slot, running) and not self._was_split:
             return f"the cluster splits into parts that all have quorum{fate}"
         if stalled:
             return (
@@ -201,13 +248,14 @@ class Observer:
 
     # --- needs ----------------------------------------------------------------------------------------------
 
-    def _needs(self, predicted: StepResult, outside: Sequence[str]) -> Iterator[tuple[str, NeedResult]]:
+    def _needs(self, predicted: StepResult, problem: str) -> Iterator[tuple[str, NeedResult]]:
+        """Yield the state of each need. ``problem`` describes how the cluster is unhealthy, if it is."""
         at_s = predicted.slot.check_s
         down = down_links(self._history, self._cluster, at_s)
         for name, result in predicted.needs.items():
             failure = self._failed_probe(name, at_s)
-            if name == QUORUM and outside:
-                failure = f"{join_names(outside)} {_verb(outside)} without quorum"
+            if name == QUORUM:
+                failure = problem
             elif name == QUORUM_DEVICE and (nodes := without_device_vote(self._history, self._cluster, at_s)):
                 failure = (
                     f"{join_names(nodes)} {'have' if len(nodes) > 1 else 'has'} no vote of the quorum device"
@@ -226,10 +274,10 @@ class Observer:
                         health=Health.BROKEN,
                         reason=f"in the replica, {failure}",
                         is_guess=False,
-                        is_redundant=result.is_redundant and not outside,
+                        is_redundant=result.is_redundant and not problem,
                     ),
                 )
-            elif name == QUORUM and not outside and predicted.slot.transition.after.running:
+            elif name == QUORUM and not problem and predicted.slot.transition.after.running:
                 yield name, replace(result, health=Health.HEALTHY, reason="", pairs={})
             else:
                 yield name, result

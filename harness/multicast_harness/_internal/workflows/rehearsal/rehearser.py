@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.errors import RuleRejectedError, ScenarioError
+from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.errors import HostError, RuleRejectedError, ScenarioError
+from multicast_harness._internal.workflows.rehearsal.lab_daemon import describe_failed_start
+from multicast_harness._internal.workflows.rehearsal.multicast_timers import MulticastTimers
+from multicast_harness._internal.workflows.rehearsal.network import RehearsalNetwork
 from multicast_harness._internal.workflows.rehearsal.observation import Observer, StepResult, predict
 from multicast_harness._internal.workflows.rehearsal.scenario import RehearsalScenario
 from multicast_harness._internal.workflows.rehearsal.schedule import schedule
@@ -14,6 +18,7 @@ from multicast_harness._internal.workflows.replica.budget import OutOfTimeError
 from multicast_harness._internal.workflows.replica.scenario_runs import ScenarioRuns
 from multicast_harness._internal.workflows.replica.trial_lab import StalledError
 from multicast_harness._internal.workflows.rollout.needs.assessment import NeedResult
+from multicast_harness._internal.workflows.rollout.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.rollout.needs.delivery import Health
 from multicast_harness._internal.workflows.rollout.ordering.procedures import (
     Procedure,
@@ -31,8 +36,8 @@ class Trial:
 
     The first result describes the cluster before the first step.
 
-    The results are predictions unless ``is_rehearsed`` is true. ``error`` states why a run has failed.
-    ``unmet`` holds the needs that are not met at the end.
+    The results are predictions unless ``is_rehearsed`` is true. ``error`` states why the lab has given no
+    usable result. ``unmet`` holds the needs that are not met at the end.
     """
 
     procedure: Procedure
@@ -42,6 +47,18 @@ class Trial:
     is_rehearsed: bool = False
     is_rollback: bool = False
     error: str = ""
+    assumptions: tuple[Assumption, ...] = ()
+    """The assumptions of the lab's plan."""
+
+    @property
+    def final_needs(self) -> dict[str, NeedResult]:
+        """The state of the needs at the end."""
+        needs = dict(self.results[-1].needs)
+        # The operator does not perform the final restarts, so they do not count as a repair.
+        last_step = next(result for result in reversed(self.results) if not result.slot.is_final_restart)
+        if last_step.needs[QUORUM].health is Health.BROKEN:
+            needs[QUORUM] = last_step.needs[QUORUM]
+        return needs
 
     @property
     def harmful_step(self) -> int | None:
@@ -94,11 +111,11 @@ class Rehearser:
             self._on_progress("searching for a safe order")
             first, is_found = self._search(stops_nodes=False)
         outcome = Outcome(main=self._rehearse(given or first), is_given=given is not None)
-        if outcome.main.is_safe or outcome.main.error or not is_end_state_sound:
+        if outcome.main.is_safe or not is_end_state_sound:
             return outcome
         for procedure, is_order in self._alternatives(has_order=is_found or given is not None):
             trial = self._rehearse(procedure)
-            if trial.is_safe and not trial.error and procedure.transitions:
+            if trial.is_safe and trial.is_rehearsed >= outcome.main.is_rehearsed and procedure.transitions:
                 return (
                     replace(outcome, main=trial)
                     if is_order and given is None
@@ -115,7 +132,7 @@ class Rehearser:
             back = find_rollback(self._parser, transition.after)
             whole = replace(back, transitions=(*transitions[:count], *back.transitions))
             predicted[count] = self._predict(whole, is_rollback=True)
-            with suppress(ScenarioError):  # reported below
+            with suppress(ScenarioError, HostError):  # reported below
                 self._submit(predicted[count])
         return {
             count: self._observe(each, f"the way back from step {count}") for count, each in predicted.items()
@@ -162,17 +179,16 @@ class Rehearser:
         return self._trials[key]
 
     def _predict(self, procedure: Procedure, *, is_rollback: bool = False) -> Trial:
-        slots = schedule(self._start, procedure.transitions, ends_with_restarts=not is_rollback)
-        is_armed = all(slot.transition.after.is_armed for slot in slots)
-        scenario = RehearsalScenario(slots, fences=self._can_fence and is_armed)
-        results = tuple(predict(slots, scenario.assessments))
-        return Trial(
-            procedure=procedure,
-            scenario=scenario,
-            results=results,
-            unmet=self._unmet(results, is_rollback=is_rollback),
-            is_rollback=is_rollback,
+        transitions = procedure.transitions
+        network = RehearsalNetwork([self._start, *(transition.after for transition in transitions)])
+        slots = schedule(
+            self._start, transitions, MulticastTimers(network), ends_with_restarts=not is_rollback
         )
+        is_armed = all(slot.transition.after.is_armed for slot in slots)
+        scenario = RehearsalScenario(slots, network, fences=self._can_fence and is_armed)
+        results = tuple(predict(slots, scenario.assessments))
+        trial = Trial(procedure=procedure, scenario=scenario, results=results, is_rollback=is_rollback)
+        return self._with_unmet_needs(trial)
 
     def _submit(self, trial: Trial) -> str:
         return (
@@ -185,33 +201,43 @@ class Rehearser:
         self._on_progress(f"rehearsing {title}")
         try:
             history, _ = self._runs.wait(self._submit(trial))
-        except OutOfTimeError:
-            return replace(trial, error="the time limit ended the rehearsal; raise it with --lab-within")
-        except ScenarioError as error:
-            return replace(trial, error=f"a lab cannot run these steps: {error.problems[0].message}")
-        except (RuleRejectedError, StalledError) as error:
-            return replace(trial, error=f"the replica could not apply a step: {error}")
-        results = tuple(Observer(trial.scenario, history).results(trial.results))
-        fault = results[0].harm and f"the replica is not healthy before the first step: {results[0].harm}"
-        return replace(
-            trial,
-            results=results,
-            unmet=self._unmet(results, is_rollback=trial.is_rollback),
-            is_rehearsed=True,
-            error=fault,
+        except (OutOfTimeError, ScenarioError, HostError, RuleRejectedError, StalledError) as error:
+            return replace(trial, error=_describe_error(error))
+        observer = Observer(trial.scenario, history)
+        results = tuple(observer.results(trial.results))
+        expected, observed = trial.results[0].needs[QUORUM], results[0].needs[QUORUM]
+        if observed.health is Health.BROKEN and expected.health is not Health.BROKEN:
+            # The fault may be that of the replica, and it would excuse the harm of every step.
+            reason = describe_failed_start(history, 0.0, results[0].slot.end_s) or observed.reason
+            return replace(trial, error=f"the replica is not healthy before the first step: {reason}")
+        observed_trial = replace(
+            trial, results=results, is_rehearsed=True, assumptions=history.plan.assumptions
         )
+        return self._with_unmet_needs(observed_trial)
 
-    def _unmet(self, results: Sequence[StepResult], *, is_rollback: bool) -> tuple[NeedResult, ...]:
-        """Return the needs that are broken or newly degraded at the end. A rollback may restore a fault."""
+    def _with_unmet_needs(self, trial: Trial) -> Trial:
+        """Add the needs that are broken or newly degraded at the end. A rollback may restore a fault."""
         unmet = []
-        for name, result in results[-1].needs.items():
-            is_worse = result.is_worse_than(results[0].needs.get(name))
-            is_faulty = (result.health is Health.BROKEN and (is_worse or not is_rollback)) or (
-                result.health is Health.DEGRADED and is_worse
-            )
-            if is_faulty and (result.is_outage or not self._accepts_degraded):
+        for name, result in trial.final_needs.items():
+            is_worse = result.is_worse_than(trial.results[0].needs.get(name))
+            is_broken = result.health is Health.BROKEN and (is_worse or not trial.is_rollback)
+            is_degraded = result.health is Health.DEGRADED and is_worse
+            if (is_broken or is_degraded) and (result.is_outage or not self._accepts_degraded):
                 unmet.append(result)
-        return tuple(sorted(unmet, key=lambda result: not result.is_outage))
+        return replace(trial, unmet=tuple(sorted(unmet, key=lambda result: not result.is_outage)))
+
+
+def _describe_error(error: Exception) -> str:
+    """Return the reason why a lab has given no result."""
+    match error:
+        case OutOfTimeError():
+            return "the time limit ended the rehearsal; raise it with --lab-within"
+        case ScenarioError():
+            return f"a lab cannot run these steps: {error.problems[0].message}"
+        case HostError():
+            return f"the steps were only predicted, because {error.missing}"
+        case _:
+            return f"the replica could not apply a step: {error}"
 
 
 def _key(procedure: Procedure) -> tuple[str, ...]:

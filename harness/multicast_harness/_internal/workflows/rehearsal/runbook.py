@@ -21,6 +21,7 @@ from multicast_harness._internal.workflows.rehearsal.rehearser import Outcome, T
 from multicast_harness._internal.workflows.replica.linux_states import Section
 from multicast_harness._internal.workflows.rollout.line_diff import Unverified
 from multicast_harness._internal.workflows.rollout.needs.assessment import NeedResult
+from multicast_harness._internal.workflows.rollout.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.rollout.needs.delivery import Health
 from multicast_harness._internal.workflows.rollout.report import (
     ChangeReport,
@@ -78,6 +79,14 @@ class RunbookStep:
         return self.result.slot.check_s - self.result.slot.at_s
 
     @property
+    def deadline(self) -> str:
+        """The time limit for the next step and its reason, or an empty string."""
+        result = self.result
+        if result.deadline_s is None:
+            return ""
+        return f"complete the next step within {result.deadline_s:g} s, or the cluster fails ({result.cause})"
+
+    @property
     def impaired(self) -> list[tuple[Health, str]]:
         """The state and a description of the needs that are not healthy afterwards, grouped by cause."""
         titles: dict[tuple[Health, str], list[str]] = {}
@@ -108,6 +117,8 @@ class RunbookStep:
         yield f"{self.number}. {self.text}"
         yield from _command_lines(self.commands)
         yield f"   Interruption: {self.interruption}"
+        if self.deadline:
+            yield f"   DEADLINE: {self.deadline}"
         yield from (f"   Then {health}: {text}" for health, text in self.impaired)
         yield from (f"   Note: {remark}" for remark in result.remarks)
         if result.harm:
@@ -131,6 +142,7 @@ class RunbookStep:
             "is_final_restart": result.slot.is_final_restart,
             "at_s": result.slot.at_s,
             "wait_s": self.wait_s,
+            "deadline_s": result.deadline_s,
             "commands": [asdict(group) for group in self.commands],
             "checks": self.checks,
             "undo": [asdict(group) for group in self.undo],
@@ -215,6 +227,8 @@ class Rehearsal:
     end_state: ChangeReport
     unapplied: tuple[Unverified, ...]
     assumptions: tuple[Assumption, ...]
+    doubts: tuple[str, ...] = ()
+    """Clauses that name the missing input, or the limits of the lab, on which a failure may depend."""
 
     @cached_property
     def runbook(self) -> Runbook:
@@ -253,14 +267,14 @@ class Rehearsal:
         """The reason why the rollout is not safe, or an empty string."""
         trial = self.outcome.main
         steps = self.runbook.all_steps
-        if not trial.error and (number := trial.harmful_step) is not None:
+        if (number := trial.harmful_step) is not None:
             search = (
                 ""
                 if self.outcome.is_given or self.end_state.exit_code is ExitCode.FAILED
                 else "no safe order was found; "
             )
             return f'{search}at step {number}, "{steps[number - 1].text}", {steps[number - 1].result.harm}'
-        if trial.unmet and not trial.error:
+        if trial.unmet:
             need = trial.unmet[0]
             is_lost_redundancy = not need.is_outage and need.name in trial.results[0].needs
             hint = "; --accept-degraded accepts this loss of redundancy" if is_lost_redundancy else ""
@@ -268,7 +282,7 @@ class Rehearsal:
         if self.end_state.exit_code is ExitCode.FAILED:
             return f"in the new state, {self.end_state.verdict.removeprefix('FAILED: ')}"
         for number, rollback in self.outcome.rollbacks.items():
-            if not rollback.is_safe and not rollback.error:
+            if not rollback.is_safe:
                 harm = (
                     rollback.results[rollback.harmful_step].harm
                     if rollback.harmful_step
@@ -309,15 +323,23 @@ class Rehearsal:
             offered = self.outcome.offered
             how = "rehearsed" if offered and offered.is_rehearsed else "predicted"
             offer = f". A safe procedure was {how}: {offered.procedure.title}" if offered else ""
-            return f"FAILED: {self.failure}{offer}"
+            return f"FAILED: {'; '.join((self.failure, *self.doubts))}{offer}"
         if self.unapplied:
             more = f" (and {len(self.unapplied) - 1} more)" if self.unapplied[1:] else ""
             return f"UNVERIFIED: {self.unapplied[0].reason}{more}"
         runbook = self.runbook
+        steps = count(len(runbook.steps), "step")
         results = (runbook.trial.results[0], *(step.result for step in runbook.steps))
         stall = _describe_stall(max(results, key=lambda result: result.stall_s or 0.0))
         quorum = "quorum holds, except while the cluster is stopped" if runbook.stopped_s else "quorum holds"
-        return f"PASSED: in {count(len(runbook.steps), 'step')}, {quorum}, no node is fenced, and {stall}"
+        if results[0].needs[QUORUM].health is Health.BROKEN:
+            verdict = f"PASSED: in {steps}, the cluster becomes healthy, and no step makes it worse"
+        else:
+            verdict = f"PASSED: in {steps}, {quorum}, no node is fenced, and {stall}"
+        for step in runbook.steps:
+            if (deadline_s := step.result.deadline_s) is not None:
+                verdict += f"; step {step.number + 1} must follow step {step.number} within {deadline_s:g} s"
+        return verdict
 
     @property
     def caveat(self) -> str:
@@ -346,8 +368,8 @@ class Rehearsal:
         """The title of each need, with its state before and after the procedure that works, or else the main
         one.
         """
-        results = (self.outcome.offered or self.outcome.main).results
-        first, last = results[0].needs, results[-1].needs
+        trial = self.outcome.offered or self.outcome.main
+        first, last = trial.results[0].needs, trial.final_needs
         states = []
         for name, need in {**first, **last}.items():
             before, after = (

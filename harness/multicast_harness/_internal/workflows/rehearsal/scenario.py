@@ -7,8 +7,6 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.ingest.node_firewalls import (
     NodeFirewall,
     compile_node_firewall,
@@ -16,9 +14,9 @@ from multicast_harness._internal.ingest.node_firewalls import (
 )
 from multicast_harness._internal.site.cluster import ClusterConfig, Transport
 from multicast_harness._internal.site.linux_commands import LinuxCommand, command
-from multicast_harness._internal.workflows.rehearsal.fabric import MAX_MTU, Fabric
 from multicast_harness._internal.workflows.rehearsal.host_links import host_table
 from multicast_harness._internal.workflows.rehearsal.links import LinkTable, reconcile
+from multicast_harness._internal.workflows.rehearsal.network import LinkName, RehearsalNetwork
 from multicast_harness._internal.workflows.rehearsal.probes import Probes
 from multicast_harness._internal.workflows.rehearsal.schedule import (
     FIREWALL_ACTIONS,
@@ -34,6 +32,7 @@ from multicast_harness._internal.workflows.replica.linux_states import Section, 
 from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment
 from multicast_harness._internal.workflows.rollout.needs.state import SiteState, parse_address
 from multicast_harness._internal.workflows.rollout.ordering.steps import Action
+from multicast_harness._internal.workflows.rollout.ordering.transients import LINK_RESTART_S, restarts_link
 from multicast_harness._internal.workflows.scenario_data import BlockList, OneLine
 from multicast_harness._internal.workflows.trial import duration
 
@@ -46,7 +45,6 @@ _HOST_SYSCTLS = (
     "ipv4.conf.default.rp_filter=0",
     "ipv4.conf.all.promote_secondaries=1",
 )
-_SWITCH_SYSCTLS = ("ipv6.conf.all.disable_ipv6=1", "ipv6.conf.default.disable_ipv6=1")
 _STEP_KEYS = {Action.START: "start_corosync", Action.RESTART: "restart_corosync"}
 
 
@@ -56,29 +54,19 @@ class _Applied:
 
     table: LinkTable = LinkTable()  # noqa: RUF009  immutable
     firewall: NodeFirewall | None = None
-    access_lists: LinuxCommand | None = None
     config: ClusterConfig | None = None
 
 
 class RehearsalScenario:
     """The scenario for a schedule. With ``fences``, the fencing software runs and resets the nodes."""
 
-    def __init__(self, slots: Sequence[Slot], *, fences: bool) -> None:
-        self.slots, self._fences = slots, fences
+    def __init__(self, slots: Sequence[Slot], network: RehearsalNetwork, *, fences: bool) -> None:
+        self.slots, self._network, self._fences = slots, network, fences
         self.assessments = [Assessment(slot.transition.after) for slot in slots]
         states = [slot.transition.after for slot in slots]
         self._setting = states[0].setting
-        self._cards: dict[Card, None] = {}
-        for state in states:
-            for host in state.hosts.values():
-                self._cards |= {
-                    Card(host.name, name): None for uplink in host.uplinks.values() for name in uplink.cards
-                }
-        self._hosts = list(dict.fromkeys(card.host for card in self._cards))
-        self._fabric = Fabric(self._cards)
-        self._switches = "switches" if "switches" not in self._hosts else "all-switches"
         self.nodes = [node for node in self._setting.nodes if any(node in state.running for state in states)]
-        self.assumptions: dict[Assumption, None] = {}
+        self.assumptions = dict.fromkeys(network.assumptions)
         self._blocks: dict[str, Section] = {}
         self._files: dict[str, str] = {}
         self._applied: dict[str, _Applied] = {}
@@ -93,14 +81,15 @@ class RehearsalScenario:
     @cached_property
     def sections(self) -> Section:
         """The scenario, which expects quorum after each step and all needs at the end."""
-        network = self._network(self.slots[0].transition.after)
-        timeline = BlockList(
-            OneLine(at="0s", stop_corosync=node)
-            for node in self.nodes
-            if node not in self.slots[0].transition.after.running
-        )
+        start = self.slots[0].transition.after
+        network = self._initial_network(start)
+        timeline = BlockList(OneLine(at="0s", power_off=name) for name in self._network.switches_off(start))
+        timeline += (OneLine(at="0s", stop_corosync=node) for node in self.nodes if node not in start.running)
         for number, slot in enumerate(self.slots[1:], 1):
             timeline += self._steps(number, slot)
+        if not any("configure" in step for step in timeline):
+            # Only in a scenario with this step do all ports follow the tags and carriers of the hosts.
+            timeline.insert(0, OneLine(at="0s", configure={}))
         sections = {
             "scenario": "A rehearsal",
             "source": "mcast rehearse",
@@ -114,28 +103,20 @@ class RehearsalScenario:
         }
         return {key: value for key, value in sections.items() if value}
 
-    def _network(self, start: SiteState) -> Section:
-        nics: dict[str, Section] = {name: {} for name in (*self._hosts, self._switches)}
-        for card, adapter in self._fabric.adapters.items():
-            nics[card.host][card.name] = OneLine(on=f"{self._switches}.{adapter}", mtu=MAX_MTU)
-            nics[self._switches][adapter] = OneLine(on=f"{card.host}.{card.name}", mtu=MAX_MTU)
-        nodes = {}
-        for name, own in nics.items():
-            sysctls = [*_SWITCH_SYSCTLS] if name == self._switches else [*_HOST_SYSCTLS]
+    def _initial_network(self, start: SiteState) -> Section:
+        network = self._network.section(start)
+        for name, node in network["nodes"].items():
             is_router = name in start.hosts and start.hosts[name].is_router
+            sysctls = [*_HOST_SYSCTLS]
             sysctls += (f"{key}={int(is_router)}" for key in ("ipv4.ip_forward", "ipv6.conf.all.forwarding"))
             setup = [command("sysctl", "-w", *(f"net.{each}" for each in sysctls))]
             # A veth passes a segmentation offload packet of any size, which would hide a smaller MTU.
-            setup += (
-                command("ip", "link", "set", card, "gso_max_segs", 1)
-                for card in own
-                if name != self._switches
-            )
-            linux: Section = {"managed": False, "state": self._change(name, start, "start", setup)}
-            nodes[name] = {"nics": own, "linux": OneLine(linux)}
+            setup += (command("ip", "link", "set", card, "gso_max_segs", 1) for card in node["nics"])
+            blocks = self._change(name, start, "start", setup)
+            node["linux"] = OneLine(managed=False, state=blocks)
             if name in self.nodes:
-                self._blocks[linux["state"][0]]["files"] = {"/etc/hostname": f"{name}\n"}
-        return {"nodes": nodes}
+                self._blocks[blocks[0]]["files"] = {"/etc/hostname": f"{name}\n"}
+        return network
 
     def _cluster(self) -> Section:
         states = [slot.transition.after for slot in self.slots]
@@ -166,21 +147,43 @@ class RehearsalScenario:
         steps += ((0, {"stop_corosync": node}) for node in stopped)
         # A node shuts down cleanly before it loses its links.
         offset_s = _SHUTDOWN_S if stopped else 0.0
-        stages = [(phase.from_s, phase.state) for phase in slot.phases]
-        stages.append((slot.phases[-1].until_s if slot.phases else 0.0, after))
-        for index, (from_s, state) in enumerate(stages):
-            for name in (self._switches, *self._hosts):
-                if names := self._change(name, state, f"{label}-{index + 1}" if index else label):
-                    steps.append((offset_s + from_s, {"linux": {"node": name, "state": names}}))
+        going_down, coming_up = self._interrupted_links(before, after)
+        steps += ((offset_s, {"link_down": link}) for link in going_down)
+        steps += ((offset_s, action) for action in self._switch_steps(before, after))
+        for name in self._network.hosts:
+            if blocks := self._change(name, after, label):
+                steps.append((offset_s, {"linux": {"node": name, "state": blocks}}))
         if transition.reloader:
             steps.append((offset_s, {"reload_corosync": transition.reloader}))
+        steps += ((offset_s + LINK_RESTART_S, {"link_up": link}) for link in coming_up)
+        # A booting node starts corosync when its network is up.
+        start_s = slot.phases[-1].until_s if slot.phases and step.devices(Action.POWER_ON) else offset_s
         for operation in step.operations:
             if operation.action in _STEP_KEYS and operation.device in (*after.running, *transition.exited):
-                # A booting node starts corosync when its network is up.
-                wait_s = stages[-1][0] if step.devices(Action.POWER_ON) else offset_s
-                steps.append((wait_s, {_STEP_KEYS[operation.action]: operation.device}))
+                steps.append((start_s, {_STEP_KEYS[operation.action]: operation.device}))
+        steps.sort(key=lambda entry: entry[0])
         for index, (at_s, action) in enumerate(steps):
             yield OneLine({"at": duration(slot.at_s + at_s)} | ({} if index else {"name": label}) | action)
+
+    def _switch_steps(self, before: SiteState, after: SiteState) -> Iterator[Section]:
+        was_off, is_off = self._network.switches_off(before), self._network.switches_off(after)
+        yield from ({"power_off": name} for name in is_off if name not in was_off)
+        if changes := self._network.changes(before, after):
+            yield {"configure": changes}
+        yield from ({"power_on": name} for name in was_off if name not in is_off)
+
+    def _interrupted_links(
+        self, before: SiteState, after: SiteState
+    ) -> tuple[list[LinkName], list[LinkName]]:
+        """Return the links that a step takes down, and the links that come up shortly after the step."""
+        link_of, cards = self._network.link, self._network.cards
+        was_off = {link_of(card) for card in cards if card.host in before.off}
+        is_off = {link_of(card) for card in cards if card.host in after.off}
+        restarting = {link_of(card) for card in cards if restarts_link(before, after, card)}
+        links = list(dict.fromkeys(map(link_of, cards)))
+        going_down = [link for link in links if link in (is_off | restarting) - was_off]
+        coming_up = [link for link in links if link in (was_off | restarting) - is_off]
+        return going_down, coming_up
 
     def _change(
         self, name: str, state: SiteState, label: str, setup: Sequence[LinuxCommand] = ()
@@ -189,12 +192,6 @@ class RehearsalScenario:
         old = self._applied.get(name, _Applied())
         new = self._applied[name] = self._desired(name, state)
         commands = [*setup, *reconcile(old.table, new.table), *_firewall_commands(old.firewall, new.firewall)]
-        if (
-            new.access_lists != old.access_lists
-            and new.access_lists
-            and (old.access_lists or "jump" in new.access_lists.input)
-        ):
-            commands.append(new.access_lists)
         names = []
         if commands:
             names.append(f"{name.replace('.', '-')}-{label}")
@@ -204,15 +201,12 @@ class RehearsalScenario:
         return names
 
     def _desired(self, name: str, state: SiteState) -> _Applied:
-        if name == self._switches:
-            switching = state.switching
-            return _Applied(self._fabric.table(switching), access_lists=self._fabric.access_lists(switching))
         if name not in state.hosts:
             return _Applied(config=state.files.get(name))
         firewall = state.firewall(name)
         self.assumptions |= dict.fromkeys(firewall.assumptions if firewall else ())
         return _Applied(
-            host_table(state.hosts[name], self._setting.vlans), firewall, config=state.files.get(name)
+            host_table(state.hosts[name], self._network.vlans), firewall, config=state.files.get(name)
         )
 
     def _file_block(self, config: ClusterConfig) -> str:

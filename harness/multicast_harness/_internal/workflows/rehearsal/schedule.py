@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from collections.abc import Hashable, Iterator, Sequence
+from dataclasses import dataclass, replace
 
+from multicast_harness._internal.workflows.rehearsal.multicast_timers import MulticastTimers
+from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment
 from multicast_harness._internal.workflows.rollout.needs.state import SiteState
 from multicast_harness._internal.workflows.rollout.ordering.steps import (
     Action,
@@ -38,7 +40,8 @@ _COROSYNC_ACTIONS = (Action.DISTRIBUTE, Action.RELOAD, Action.RESTART, Action.ST
 class Slot:
     """A step that is performed at ``at_s``, and whose result is checked at ``check_s``.
 
-    ``is_final_restart`` is true for the restarts that end a rehearsal.
+    ``is_final_restart`` is true for the restarts that end a rehearsal. ``is_cut_short`` is true if the step
+    specifies a duration that ends before its multicast timers have expired.
     """
 
     transition: Transition
@@ -46,6 +49,7 @@ class Slot:
     check_s: int
     phases: tuple[Phase, ...] = ()
     is_final_restart: bool = False
+    is_cut_short: bool = False
 
     @property
     def end_s(self) -> int:
@@ -53,24 +57,63 @@ class Slot:
         return self.check_s + PROBE_S
 
 
-def schedule(start: SiteState, transitions: Sequence[Transition], *, ends_with_restarts: bool) -> list[Slot]:
+def schedule(
+    start: SiteState, transitions: Sequence[Transition], timers: MulticastTimers, *, ends_with_restarts: bool
+) -> list[Slot]:
     """Return a slot for the start of the cluster, and one for each step."""
+    slots = [Slot(transition=perform(start, Step(text="")), at_s=0, check_s=_start_s(start, timers))]
+    # Joining a group makes multicast work until the membership expires, even in a faulty network.
+    settled = _group_members(start)
+    has_new_joins = True
+    for number, transition in enumerate(transitions, 1):
+        before, after, step = transition.before, transition.after, transition.step
+        has_new_joins |= bool(step.devices(Action.START, Action.RESTART))
+        has_untested_member = not _group_members(after) <= settled
+        is_last = number == len(transitions)
+        expiry_s = 0.0
+        # An operator may pause after any step, so each state must outlast the timers that the step affects.
+        if timers.are_affected_by(transition) or has_untested_member or (is_last and has_new_joins):
+            expiry_s = timers.settling_s(before, after)
+        has_duration = bool(step.hold_s and step.operations)
+        slot = _next_slot(slots[-1], transition, 0.0 if has_duration else expiry_s)
+        if slot.check_s - slot.at_s < expiry_s:
+            slot = replace(slot, is_cut_short=True)
+        elif expiry_s:
+            settled, has_new_joins = _group_members(after), False
+        slots.append(slot)
+    if ends_with_restarts:
+        for transition in _final_restarts(start, transitions):
+            slots.append(replace(_next_slot(slots[-1], transition, 0.0), is_final_restart=True))
+    return slots
+
+
+def _start_s(start: SiteState, timers: MulticastTimers) -> int:
+    """Return the time after which the cluster is in the state that it has before the rollout."""
     has_pacemaker = start.setting.policy in {"pacemaker", "sbd"}
     start_s = _START_S + _PACEMAKER_S * has_pacemaker + _DEVICE_S * _has_device(start) + _token_s(start)
-    slots = [Slot(transition=perform(start, Step(text="")), at_s=0, check_s=math.ceil(start_s))]
-    restarts = _final_restarts(start, transitions) if ends_with_restarts else ()
-    for index, transition in enumerate((*transitions, *restarts)):
-        phases, at_s = tuple(list_phases(transition)), slots[-1].end_s
-        length_s = math.ceil(max(_settling_s(transition, phases), transition.step.hold_s - PROBE_S))
-        slot = Slot(
-            transition=transition,
-            at_s=at_s,
-            check_s=at_s + length_s,
-            phases=phases,
-            is_final_restart=index >= len(transitions),
-        )
-        slots.append(slot)
-    return slots
+    if not Assessment(start).membership.is_whole:  # A repair begins when the fault has had its effect.
+        start_s += timers.settling_s(start, start)
+    return math.ceil(start_s)
+
+
+def _next_slot(previous: Slot, transition: Transition, expiry_s: float) -> Slot:
+    """Return the slot of a step. ``expiry_s`` is the time that its multicast timers need, or 0."""
+    phases = tuple(list_phases(transition))
+    length_s = _settling_s(transition, phases)
+    if expiry_s:
+        length_s = max(length_s, _new_ring_s(transition.after)) + expiry_s
+    length_s = max(length_s, transition.step.hold_s - PROBE_S)
+    at_s = previous.end_s
+    return Slot(transition=transition, at_s=at_s, check_s=at_s + math.ceil(length_s), phases=phases)
+
+
+def _group_members(state: SiteState) -> set[Hashable]:
+    """Return each node that runs corosync over multicast, together with its group."""
+    members: set[Hashable] = set()
+    for node, config in state.running.items():
+        if config.transport.needs_multicast:
+            members.add((node, config.rings[0].group))
+    return members
 
 
 def _final_restarts(start: SiteState, transitions: Sequence[Transition]) -> Iterator[Transition]:
@@ -110,7 +153,7 @@ def _settling_s(transition: Transition, phases: Sequence[Phase]) -> float:
     if not after.running:
         return max((phase.until_s for phase in phases), default=0.0) + _MARGIN_S
     settling_s = 1.0
-    if step.devices(*NETWORK_ACTIONS, *FIREWALL_ACTIONS) and not _changes_only_idle_ports(transition):
+    if step.devices(*NETWORK_ACTIONS, *FIREWALL_ACTIONS):
         settling_s = token_s + _MARGIN_S
     if step.devices(*_COROSYNC_ACTIONS):
         settling_s = token_s + _MARGIN_S + PROBE_S + _DEVICE_S * _has_device(after)
@@ -122,16 +165,16 @@ def _settling_s(transition: Transition, phases: Sequence[Phase]) -> float:
         settling_s += _PACEMAKER_S
     if phases or step.devices(Action.POWER_OFF):
         outage_s = max((phase.until_s + negotiation_s(phase, after) for phase in phases), default=0.0)
-        consensus_s = max(config.consensus_s for config in after.running.values())
-        settling_s = max(settling_s, token_s + consensus_s + _MARGIN_S) + outage_s
+        settling_s = max(settling_s, _new_ring_s(transition.before), _new_ring_s(after)) + outage_s
+    if not Assessment(transition.before).membership.is_whole:  # The partitions may need to merge.
+        settling_s += _new_ring_s(after) + _DEVICE_S * _has_device(after)
     return settling_s
 
 
-def _changes_only_idle_ports(transition: Transition) -> bool:
-    """Return whether a step changes only switches, and none of the ports that have a carrier."""
-    operations = transition.step.operations
-    is_for_switches = all(operation.action is Action.SWITCH for operation in operations)
-    return is_for_switches and transition.before.switching.ports == transition.after.switching.ports
+def _new_ring_s(state: SiteState) -> float:
+    """Return the time within which the nodes form a new ring after a failure."""
+    consensus_s = max((config.consensus_s for config in state.running.values()), default=0.0)
+    return _token_s(state) + consensus_s + _MARGIN_S
 
 
 def _token_s(state: SiteState) -> float:

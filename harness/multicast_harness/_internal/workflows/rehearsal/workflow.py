@@ -15,6 +15,7 @@ from multicast_harness._internal.engine.runner.events import Event, Progress
 from multicast_harness._internal.errors import ExitCode, HostError
 from multicast_harness._internal.workflows.rehearsal import coverage
 from multicast_harness._internal.workflows.rehearsal.given_steps import StepLine, given_procedure
+from multicast_harness._internal.workflows.rehearsal.lab_daemon import describe_missing_ring
 from multicast_harness._internal.workflows.rehearsal.rehearser import Outcome, Rehearser, Trial
 from multicast_harness._internal.workflows.rehearsal.runbook import Rehearsal
 from multicast_harness._internal.workflows.replica.budget import Budget
@@ -96,11 +97,11 @@ def run_rehearsal(request: Request, on_progress: Callable[[str], None]) -> Rehea
         if request.rollback:
             outcome.rollbacks = rehearser.rehearse_rollbacks(outcome.offered or outcome.main)
     unapplied += _unapplied(outcome, parser, request.source)
-    unapplied += _multicast_switch_steps(outcome.main, request.source)
     return Rehearsal(
         outcome=outcome,
         end_state=request.end_state,
         unapplied=tuple(dict.fromkeys((*unapplied, *request.end_state.unverified))),
+        doubts=tuple(_doubts(outcome.main)),
         assumptions=tuple(dict.fromkeys(_assumptions(request, outcome.offered or outcome.main, why_derived))),
     )
 
@@ -145,7 +146,7 @@ def _unapplied(outcome: Outcome, parser: StepParser, source: str) -> Iterator[Un
         yield Unverified(
             file="", reason=f"the steps do not lead to the new state; these are missing: {'; '.join(missing)}"
         )
-    for need in trial.results[-1].needs.values():
+    for need in trial.final_needs.values():
         if need.health is Health.UNKNOWN and need.name != QUORUM:  # The links give the reason.
             yield Unverified(
                 file="",
@@ -157,20 +158,17 @@ def _unapplied(outcome: Outcome, parser: StepParser, source: str) -> Iterator[Un
     yield from coverage.unrelated_hosts(trial.procedure.transitions, (parser.old, parser.new))
 
 
-def _multicast_switch_steps(trial: Trial, source: str) -> Iterator[Unverified]:
-    """Yield a finding for each step that changes or restarts a switch of a multicast cluster."""
-    for number, transition in enumerate(trial.procedure.transitions, 1):
-        before, after = transition.before, transition.after
-        configs = (*before.files.values(), *after.files.values())
-        if not any(config.transport.needs_multicast for config in configs):
-            continue
-        devices = transition.step.devices(Action.SWITCH, Action.POWER_OFF, Action.POWER_ON)
-        if any(name in before.switches or name in after.switches for name in devices):
-            reason = (
-                f'step {number}, "{transition.step.text}", may interrupt multicast, and the switches of the '
-                "replica do not snoop"
-            )
-            yield Unverified(file=source, reason=reason)
+def _doubts(trial: Trial) -> Iterator[str]:
+    """Yield a clause for each guess or limit that may be the only reason why a procedure fails."""
+    if trial.is_safe:
+        return
+    number = trial.harmful_step
+    result = trial.results[-1 if number is None else number]
+    broken = [need for need in result.needs.values() if need.health is Health.BROKEN]
+    if broken and all(need.is_guess for need in broken):
+        yield "this result depends on guessed cabling, so describe the ports or add a neighbour table"
+    if clause := describe_missing_ring(result.slot.transition.after):
+        yield clause
 
 
 def _is_resolved_names(entry: Assumption) -> bool:
@@ -195,21 +193,14 @@ def _assumptions(request: Request, trial: Trial, why_derived: str) -> Iterator[A
         reasons.append(
             "a stand-in with the timers of Proxmox VE feeds the watchdog, as if every node ran HA services"
         )
-    if any(
-        config.transport.needs_multicast
-        for slot in slots
-        for config in slot.transition.after.running.values()
-    ):
-        reasons.append("the replica's switches do not snoop; the model evaluates snooping for the new state")
     if any(config.quorum.device for slot in slots for config in slot.transition.after.running.values()):
         reasons.append("the quorum device runs without TLS, so its certificates are assumed to be installed")
     if request.has_archives:
         reasons.append("only the interfaces, static routes and firewalls are restored from the archives")
-    if setting.mlag_peers:
-        reasons.append("an MLAG pair forwards through one peer, and keeps its members up if the peers differ")
     yield from (AssumptionCode.REPLICA_STAND_IN.assumption(file=SOURCE, reason=reason) for reason in reasons)
     if trial.is_rehearsed:
         yield from trial.scenario.assumptions
+        yield from trial.assumptions
     superseded = {AssumptionCode.FENCING_POLICY, AssumptionCode.FENCING_TIMERS}
     yield from (
         entry

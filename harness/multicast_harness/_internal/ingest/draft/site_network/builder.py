@@ -86,7 +86,7 @@ class _Builder:
             self._connect_card(card, layout.cables[card])
         self._transcribe(links)
         if STAND_IN in self._matching_ports:
-            network.switches[STAND_IN] = _stand_in_switch(layout.vlans)
+            network.switches[STAND_IN] = stand_in_switch(layout.vlans)
         for switch, ports in self._matching_ports.items():
             entry = network.switches[switch]
             entry["ports"] = {**entry.get("ports", {}), **ports}
@@ -205,7 +205,7 @@ class _Builder:
                 entry["ports"][name]["lacp"] = "active"
 
 
-def _stand_in_switch(vlans: Collection[int]) -> _Entry:
+def stand_in_switch(vlans: Collection[int]) -> _Entry:
     """Return a switch that forwards every frame, so that it cannot be the cause of a failure."""
     return {
         "profile": _STAND_IN_PROFILE,

@@ -8,7 +8,7 @@ from functools import cached_property
 from typing import TypeVar
 
 from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.site.devices import Device, Port, vlan_subject
+from multicast_harness._internal.site.devices import Device, Feature, Port, vlan_subject
 from multicast_harness._internal.site.port_index import PortIndex
 
 _K = TypeVar("_K")
@@ -34,21 +34,22 @@ class Switch:
         whole = self.configuration.device
         if not self.parts:
             return whole
-        ports, lags, routed, vlans = (
-            dict(whole.ports),
-            dict(whole.lags),
-            dict(whole.routed),
-            dict(whole.vlans),
+        device = replace(
+            whole,
+            ports=dict(whole.ports),
+            lags=dict(whole.lags),
+            routed=dict(whole.routed),
+            vlans=dict(whole.vlans),
+            acls=dict(whole.acls),
+            mld=replace(whole.mld),
         )
         numbers = {vlan_subject(number): number for number in self.declared}
         for subject, source in self.parts.items():
             if subject in numbers:
-                _copy_entry(vlans, source.device.vlans, numbers[subject])
+                _copy_vlan(device, source.device, numbers[subject])
             else:
-                _copy_entry(ports, source.device.ports, subject)
-                _copy_entry(lags, source.device.lags, subject)
-                _copy_entry(routed, source.device.routed, subject)
-        return replace(whole, ports=ports, lags=lags, routed=routed, vlans=vlans)
+                _copy_port(device, source.device, subject)
+        return device
 
     @cached_property
     def _index(self) -> PortIndex:
@@ -90,6 +91,30 @@ class Switch:
     def with_parts(self, subjects: Iterable[str], source: Configuration) -> Switch:
         """Return the switch after some ports and VLANs have been taken from another configuration."""
         return replace(self, parts={**self.parts, **dict.fromkeys(subjects, source)})
+
+
+def _copy_port(target: Device, source: Device, name: str) -> None:
+    """Copy a port, a LAG or a routed interface, together with the new access lists that it may refer to."""
+    _copy_entry(target.ports, source.ports, name)
+    _copy_entry(target.lags, source.lags, name)
+    _copy_entry(target.routed, source.routed, name)
+    target.acls = source.acls | target.acls
+
+
+def _copy_vlan(target: Device, source: Device, vlan: int) -> None:
+    """Copy a VLAN with its interfaces, and with its snooping and querier settings."""
+    _copy_entry(target.vlans, source.vlans, vlan)
+    for interface in (*target.svis(vlan), *source.svis(vlan)):
+        _copy_port(target, source, interface.name)
+    for own, other in ((target, source), (target.mld, source.mld)):
+        own.snooping = _with_vlan(own.snooping, other.snooping, vlan)
+        own.querier = _with_vlan(own.querier, other.querier, vlan)
+
+
+def _with_vlan(feature: Feature, source: Feature, vlan: int) -> Feature:
+    vlans = dict(feature.vlans)
+    _copy_entry(vlans, source.vlans, vlan)
+    return replace(feature, vlans=vlans)
 
 
 def _copy_entry(target: dict[_K, _V], source: Mapping[_K, _V], key: _K) -> None:

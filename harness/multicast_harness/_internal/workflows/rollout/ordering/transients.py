@@ -65,12 +65,22 @@ def negotiation_s(phase: Phase, after: SiteState) -> float:
 
 
 def _restarts(before: SiteState, after: SiteState, card: Card) -> bool:
-    if card not in before.switching.port_of or before.cables[card] != after.cables[card]:
+    return card not in before.switching.port_of or restarts_link(before, after, card)
+
+
+def restarts_link(before: SiteState, after: SiteState, card: Card) -> bool:
+    """Return whether a card gets another cable, LAG, bond, bridge or MTU, which interrupts its link."""
+    cable = after.cables[card]
+    if before.cables[card] != cable:
         return True
-    if before.switching.port_of[card].key != after.switching.port_of[card].key:
-        return True  # The switch moves the port into or out of a LAG.
-    old, new = before.hosts[card.host], after.hosts[card.host]
-    return old is not new and list(_role(old, card.name)) != list(_role(new, card.name))
+    if cable.port and cable.switch in before.switches and cable.switch in after.switches:
+        groups = {state.switches[cable.switch].group(cable.port).name for state in (before, after)}
+        if len(groups) > 1:
+            return True
+    old, new = before.hosts.get(card.host), after.hosts.get(card.host)
+    if old is None or new is None or old is new:
+        return False
+    return list(_role(old, card.name)) != list(_role(new, card.name))
 
 
 def _role(host: Host, card: str) -> Iterator[Hashable]:

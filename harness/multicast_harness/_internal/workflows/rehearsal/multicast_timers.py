@@ -1,0 +1,103 @@
+"""The time that multicast needs to settle after a step, and the steps that affect it."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+from contextlib import suppress
+
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
+from multicast_harness._internal.site.devices import Bridge
+from multicast_harness._internal.workflows.rehearsal.network import RehearsalNetwork
+from multicast_harness._internal.workflows.replica.site_replica import plan_of
+from multicast_harness._internal.workflows.rollout.needs.state import SiteState
+from multicast_harness._internal.workflows.rollout.ordering.steps import Action, Transition
+
+_DEFAULT_EXPIRY_S = 260.0
+"""The Group Membership Interval of RFC 2236, which Linux bridges use too."""
+_REPORT_DELAY_S = 10.0
+"""The time for which hosts may still send reports after the last query, or after joining a group."""
+_BRIDGE_TIMERS = ("membership_interval", "other_querier_interval", "query_interval")
+_PATH_ACTIONS = (Action.NETWORK, Action.CABLES, Action.FIREWALL, Action.SHARED_FIREWALL)
+
+
+class MulticastTimers:
+    """Reads the snooping and querier timers of the states of a rollout."""
+
+    def __init__(self, network: RehearsalNetwork) -> None:
+        self._network = network
+        self._switch_timers: dict[tuple[int, int], list[float]] = {}
+
+    def settling_s(self, before: SiteState, after: SiteState) -> float:
+        """Return the time after which all memberships and queriers of the earlier state have expired.
+
+        Return 0 if no running node uses multicast, or if no device prunes it.
+        """
+        if not any(config.transport.needs_multicast for config in after.running.values()):
+            return 0.0
+        timers_s: list[float] = []
+        for state in (before, after):
+            timers_s += self._of_switches(state)
+            for host in state.hosts.values():
+                for bridge in host.device.bridges.values():
+                    # A bridge prunes only while a querier exists, so it adds to the timers of the others.
+                    if timers_s or bridge.querier.is_on:
+                        timers_s += _of_bridge(bridge)
+        finite_s = [timer_s for timer_s in timers_s if math.isfinite(timer_s)]
+        return max(finite_s) + _REPORT_DELAY_S if finite_s else 0.0
+
+    def are_affected_by(self, transition: Transition) -> bool:
+        """Return whether a step can stop or start queries or reports, or change their path."""
+        before, after, step = transition.before, transition.after, transition.step
+        if step.devices(*_PATH_ACTIONS) or self._network.changes(before, after):
+            return True
+        if self._network.switches_off(before) != self._network.switches_off(after):
+            return True
+        for name in step.devices(Action.POWER_OFF, Action.POWER_ON):
+            bridges = after.hosts[name].device.bridges.values() if name in after.hosts else ()
+            if any(bridge.querier.is_on for bridge in bridges):
+                return True
+        return False
+
+    def _of_switches(self, state: SiteState) -> list[float]:
+        """Return the timers of the switches, with the defaults of their profiles."""
+        key = id(state.switches), id(state.cables)
+        if key not in self._switch_timers:
+            self._switch_timers[key] = [_DEFAULT_EXPIRY_S]
+            network = self._network.section(state)
+            for node in network["nodes"].values():
+                node["linux"] = {"managed": False}
+            scenario = {
+                "scenario": "Timers",
+                "source": "mcast rehearse",
+                "duration": "1s",
+                "network": network,
+            }
+            with suppress(ScenarioError):  # The rehearsal reports the error when it plans its own scenario.
+                timers_s: list[float] = []
+                for switch in plan_of(scenario).switches:
+                    for config in switch.behaviour.values():
+                        timers_s += _of_switch(config)
+                self._switch_timers[key] = timers_s
+        return self._switch_timers[key]
+
+
+def _of_switch(config: SnoopingConfig) -> Iterator[float]:
+    if config.snooping:
+        yield from (config.membership_interval_s, config.router_port_interval_s)
+        yield config.other_querier_interval_s
+    if (querier := config.querier) is not None:
+        yield querier.other_querier_present_interval_s
+        # A query interval that is too long shows only after the more frequent startup queries.
+        startup_s = querier.start_delay_s + querier.startup_query_interval_s * (
+            querier.startup_query_count - 1
+        )
+        yield startup_s + querier.query_interval_s
+
+
+def _of_bridge(bridge: Bridge) -> Iterator[float]:
+    yield _DEFAULT_EXPIRY_S
+    for name in _BRIDGE_TIMERS:
+        if isinstance(value := bridge.settings.get(name), int | float):
+            yield value

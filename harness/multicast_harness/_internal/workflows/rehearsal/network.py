@@ -1,0 +1,175 @@
+"""The switches and cables of a rehearsal, and the timeline steps that change them.
+
+All settings come from the site's configurations through the builder. The conclusions of the needs are not
+used here, so an error in the needs cannot make a lab pass.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from ipaddress import IPv4Network
+from itertools import islice
+from typing import Any
+
+from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.ingest.draft.site_network.builder import (
+    SiteNetwork,
+    build_network,
+    stand_in_switch,
+)
+from multicast_harness._internal.ingest.draft.site_network.meshes import find_direct_cables
+from multicast_harness._internal.ingest.draft.site_network.switches import Switch
+from multicast_harness._internal.ingest.draft.site_network.wiring import STAND_IN, Card
+from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
+from multicast_harness._internal.site.port_index import member_vlans
+from multicast_harness._internal.workflows.replica.linux_states import Section
+from multicast_harness._internal.workflows.rollout.needs.state import SiteState, link_addresses
+from multicast_harness._internal.workflows.scenario_data import OneLine, variant_changes
+
+LinkName = str | tuple[str, ...]
+_PLACEHOLDERS = IPv4Network("198.19.0.0/16")
+"""The addresses that the scenario gives to the cards. The hosts' commands assign the real addresses."""
+_MAX_PREFIX_LENGTH = 24
+_CITATIONS = frozenset({"lines", "line"})
+
+
+def uses_multicast(state: SiteState) -> bool:
+    """Return whether the corosync.conf of any node specifies a transport that needs multicast."""
+    configs = (*state.files.values(), *state.running.values())
+    return any(config.transport.needs_multicast for config in configs)
+
+
+class RehearsalNetwork:
+    """The network section for each state of a rollout.
+
+    Every section has the same devices. A switch that a state lacks is powered off.
+    """
+
+    def __init__(self, states: Sequence[SiteState]) -> None:
+        self._switches: dict[str, Switch] = {}
+        self.cards: dict[Card, None] = {}
+        for state in states:
+            self._switches = {**state.switches, **self._switches}
+            self.cards |= dict.fromkeys(state.layout().uplinks)
+        self.hosts = list(dict.fromkeys(card.host for card in self.cards))
+        self._peers = find_direct_cables([(state.hosts, state.cables) for state in states])
+        self.vlans = states[0].setting.vlans
+        """The VLANs that the switches and the hosts' bridges carry."""
+        self._subnet = _PLACEHOLDERS
+        if multicast_states := [state for state in states if uses_multicast(state)]:
+            self.vlans = self.vlans.union(*map(_other_querier_vlans, multicast_states))
+            self._subnet = _cluster_subnet(multicast_states[0])
+        self._networks: dict[tuple[int, ...], SiteNetwork] = {}
+        for state in states:
+            if _key(state) not in self._networks:
+                self._networks[_key(state)] = self._build(state)
+
+    @property
+    def assumptions(self) -> Iterator[Assumption]:
+        """The guesses of the builder for all states."""
+        for network in self._networks.values():
+            yield from network.assumptions
+
+    def section(self, state: SiteState) -> Section:
+        """Return the network of a state, without the hosts' own configuration."""
+        network = self._networks[_key(state)]
+        switches = dict(network.switches)
+        if any(STAND_IN in each.switches for each in self._networks.values()):
+            switches.setdefault(STAND_IN, stand_in_switch(self.vlans))
+        nodes: Section = {host: {"nics": {}} for host in self.hosts}
+        for card, address in zip(self.cards, islice(_PLACEHOLDERS.hosts(), len(self.cards)), strict=True):
+            peer = self._peers.get(card)
+            nic = OneLine(
+                on=network.ports[card] if peer is None else _interface(peer),
+                address=f"{address}/{_PLACEHOLDERS.prefixlen}",
+            )
+            nodes[card.host]["nics"][card.name] = nic
+        section: Section = {"subnet": str(self._subnet), "switches": switches, "nodes": nodes}
+        if network.links:
+            section["links"] = network.links
+        if any(each.has_loop for each in self._networks.values()):
+            section["spanning_tree"] = True
+        return section
+
+    def changes(self, before: SiteState, after: SiteState) -> Section:
+        """Return the value of the ``configure`` step between two states. It is empty if nothing changes."""
+        if _key(before) == _key(after):
+            return {}
+        old = self.section(before)
+        return variant_changes(old, _with_old_citations(old, self.section(after)))
+
+    def switches_off(self, state: SiteState) -> list[str]:
+        """Return the switches that have no power in a state, or that are not installed."""
+        return [name for name in self._switches if name in state.off or name not in state.switches]
+
+    def link(self, card: Card) -> LinkName:
+        """Return the name by which timeline steps refer to a card's cable."""
+        if card in self._peers:
+            return tuple(sorted((_interface(card), _interface(self._peers[card]))))
+        return _interface(card)
+
+    def _build(self, state: SiteState) -> SiteNetwork:
+        layout = replace(state, switches={**self._switches, **state.switches}).layout()
+        cables = {card: layout.cables[card] for card in self.cards if card not in self._peers}
+        return build_network(replace(layout, cables=cables, vlans=self.vlans))
+
+
+def _interface(card: Card) -> str:
+    return f"{card.host}.{card.name}"
+
+
+def _key(state: SiteState) -> tuple[int, ...]:
+    """Return a value that is equal for states that share their devices and cables."""
+    return id(state.switches), id(state.cables), id(state.hosts)
+
+
+def _with_old_citations(old: Any, new: Any) -> Any:
+    """Return the new settings, but with the old line numbers for the parts that are otherwise unchanged."""
+    if _without_citations(old) == _without_citations(new):
+        return old
+    if not (isinstance(old, dict) and isinstance(new, dict)):
+        return new
+    merged = dict(new)
+    for key in (old.keys() & new.keys()) - _CITATIONS:
+        merged[key] = _with_old_citations(old[key], new[key])
+    return merged
+
+
+def _without_citations(value: Any) -> Any:
+    if isinstance(value, dict):
+        return {key: _without_citations(item) for key, item in value.items() if key not in _CITATIONS}
+    if isinstance(value, list):
+        return [_without_citations(item) for item in value]
+    return value
+
+
+def _other_querier_vlans(state: SiteState) -> set[int]:
+    """Return further VLANs in which queries reach the hosts.
+
+    A Linux bridge has one querier state for all VLANs, so a query in a guest VLAN makes it prune the
+    cluster's VLAN too. One such VLAN per port is enough for this effect.
+    """
+    queried = set()
+    for switch in state.switches.values():
+        device = switch.device
+        for vlan in device.vlans.keys() - state.setting.vlans:
+            if vlan_settings(device, vlan).get("querier"):
+                queried.add(vlan)
+    vlans = set()
+    for cable in state.cables.values():
+        if cable.port and cable.switch in state.switches:
+            carried = queried & member_vlans(state.switches[cable.switch].group(cable.port))
+            vlans.update(sorted(carried)[:1])
+    return vlans
+
+
+def _cluster_subnet(state: SiteState) -> IPv4Network:
+    """Return the subnet of the first corosync link, in which a querier without a known address gets one."""
+    for node, config in state.files.items():
+        for address in link_addresses(config, node).values():
+            own = address and node in state.hosts and state.hosts[node].find(address)
+            if own and isinstance(subnet := own.value.network, IPv4Network):
+                # The planner needs enough addresses for all devices.
+                return subnet.supernet(new_prefix=min(subnet.prefixlen, _MAX_PREFIX_LENGTH))
+    return _PLACEHOLDERS
