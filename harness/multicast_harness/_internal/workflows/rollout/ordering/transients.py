@@ -84,7 +84,9 @@ def restarts_link(before: SiteState, after: SiteState, card: Card) -> bool:
 
 
 def _role(host: Host, card: str) -> Iterator[Hashable]:
-    """Yield the MTU of a card, and the bond and the bridge above it."""
+    """Yield the MTU of a card, and the bond and the bridge above it. An unused card yields nothing."""
+    if card not in host.tracer.interfaces:
+        return
     yield host.tracer.mtu(card)
     name = card
     for _ in ("bond", "bridge"):
