@@ -196,7 +196,7 @@ def _assumptions(request: Request, trial: Trial, why_derived: str) -> Iterator[A
     if any(config.quorum.device for slot in slots for config in slot.transition.after.running.values()):
         reasons.append("the quorum device runs without TLS, so its certificates are assumed to be installed")
     if request.has_archives:
-        reasons.append("only the interfaces, static routes and firewalls are restored from the archives")
+        reasons.append("only the interfaces, routes, routing rules, IP settings and firewalls are restored from the archives")
     yield from (AssumptionCode.REPLICA_STAND_IN.assumption(file=SOURCE, reason=reason) for reason in reasons)
     if trial.is_rehearsed:
         yield from trial.scenario.assumptions
