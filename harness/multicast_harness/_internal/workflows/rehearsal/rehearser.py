@@ -5,9 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from pathlib import Path
 
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.verdicts.assumptions import Selector
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.errors import HostError, RuleRejectedError, ScenarioError
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.errors import HostError, HostRefusedError, RuleRejectedError, ScenarioError
 from multicast_harness._internal.workflows.rehearsal.lab_daemon import describe_failed_start
 from multicast_harness._internal.workflows.rehearsal.multicast_timers import MulticastTimers
 from multicast_harness._internal.workflows.rehearsal.network import RehearsalNetwork
@@ -16,6 +20,7 @@ from multicast_harness._internal.workflows.rehearsal.scenario import RehearsalSc
 from multicast_harness._internal.workflows.rehearsal.schedule import schedule
 from multicast_harness._internal.workflows.replica.budget import OutOfTimeError
 from multicast_harness._internal.workflows.replica.scenario_runs import ScenarioRuns
+from multicast_harness._internal.workflows.replica.site_replica import SOURCE
 from multicast_harness._internal.workflows.replica.trial_lab import StalledError
 from multicast_harness._internal.workflows.rollout.needs.assessment import NeedResult
 from multicast_harness._internal.workflows.rollout.needs.catalogue import QUORUM
@@ -48,7 +53,7 @@ class Trial:
     is_rollback: bool = False
     error: str = ""
     assumptions: tuple[Assumption, ...] = ()
-    """The assumptions of the lab's plan."""
+    """The assumptions of the lab, such as unverified defaults of the switches."""
 
     @property
     def final_needs(self) -> dict[str, NeedResult]:
@@ -202,7 +207,7 @@ class Rehearser:
         try:
             history, _ = self._runs.wait(self._submit(trial))
         except (OutOfTimeError, ScenarioError, HostError, RuleRejectedError, StalledError) as error:
-            return replace(trial, error=_describe_error(error))
+            return replace(trial, error=_describe_error(error, self._runs.backend))
         observer = Observer(trial.scenario, history)
         results = tuple(observer.results(trial.results))
         expected, observed = trial.results[0].needs[QUORUM], results[0].needs[QUORUM]
@@ -211,7 +216,7 @@ class Rehearser:
             reason = describe_failed_start(history, 0.0, results[0].slot.end_s) or observed.reason
             return replace(trial, error=f"the replica is not healthy before the first step: {reason}")
         observed_trial = replace(
-            trial, results=results, is_rehearsed=True, assumptions=history.plan.assumptions
+            trial, results=results, is_rehearsed=True, assumptions=tuple(_lab_assumptions(history))
         )
         return self._with_unmet_needs(observed_trial)
 
@@ -227,15 +232,28 @@ class Rehearser:
         return replace(trial, unmet=tuple(sorted(unmet, key=lambda result: not result.is_outage)))
 
 
-def _describe_error(error: Exception) -> str:
+def _lab_assumptions(history: History) -> Iterator[Assumption]:
+    """Yield the assumptions of a run, without references to its temporary scenario file."""
+    plan = history.plan
+    for entry in (*plan.assumptions, *Selector(history).defaults_of_run()):
+        is_temporary = Path(entry.file).name == plan.file.name
+        yield replace(entry, file=SOURCE, line=0, text="") if is_temporary else entry
+
+
+def _describe_error(error: Exception, backend: str) -> str:
     """Return the reason why a lab has given no result."""
     match error:
         case OutOfTimeError():
             return "the time limit ended the rehearsal; raise it with --lab-within"
         case ScenarioError():
             return f"a lab cannot run these steps: {error.problems[0].message}"
+        case HostRefusedError() | RuleRejectedError() if backend != backends.VIRTUAL:
+            return (
+                "the steps were only predicted, because this host's kernel cannot build the replica; "
+                "run mcast kernel build"
+            )
         case HostError():
-            return f"the steps were only predicted, because {error.missing}"
+            return f"the steps were only predicted, because {error.missing}; fix: {error.cure}"
         case _:
             return f"the replica could not apply a step: {error}"
 

@@ -78,6 +78,8 @@ def run_rehearsal(request: Request, on_progress: Callable[[str], None]) -> Rehea
 
     with ExitStack() as stack:
         backend = "" if unapplied else _choose_backend()
+        if backend == backends.DEFAULT:
+            on_progress("using real time, which is slow; mcast kernel build enables virtual time")
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="mcast-rehearsal-")))
         budget = Budget(DEFAULT_WITHIN_S if request.within_s is None else request.within_s)
         runs = (
@@ -196,14 +198,15 @@ def _assumptions(request: Request, trial: Trial, why_derived: str) -> Iterator[A
     if any(config.quorum.device for slot in slots for config in slot.transition.after.running.values()):
         reasons.append("the quorum device runs without TLS, so its certificates are assumed to be installed")
     if request.has_archives:
-        reasons.append("only the interfaces, routes, routing rules, IP settings and firewalls are restored from the archives")
+        reasons.append(
+            "only the interfaces, routing, IP settings and firewalls are restored from the archives"
+        )
     yield from (AssumptionCode.REPLICA_STAND_IN.assumption(file=SOURCE, reason=reason) for reason in reasons)
     if trial.is_rehearsed:
         yield from trial.scenario.assumptions
-        yield from trial.assumptions
     superseded = {AssumptionCode.FENCING_POLICY, AssumptionCode.FENCING_TIMERS}
     yield from (
         entry
-        for entry in request.end_state.result.assumptions
+        for entry in (*trial.assumptions, *request.end_state.result.assumptions)
         if entry.code not in superseded and not _is_resolved_names(entry)
     )

@@ -24,7 +24,7 @@ class ScenarioRuns:
     def __init__(
         self, backend: str, folder: Path, budget: Budget, on_event: Callable[[Event], None] = lambda _: None
     ) -> None:
-        self._backend, self._folder, self._budget = backend, folder, budget
+        self.backend, self._folder, self._budget = backend, folder, budget
         self._runs = Runs(listen=on_event)
         self._keys: dict[Hashable, str] = {}
         self._finished: set[str] = set()
@@ -44,7 +44,7 @@ class ScenarioRuns:
             plan = plan_of(write(), variant, folder)
             self._keys[job] = key
             request = RunRequest(
-                plan=plan, backend=self._backend, parent=folder, time_limit_s=self._budget.left_s
+                plan=plan, backend=self.backend, parent=folder, time_limit_s=self._budget.left_s
             )
             self._runs.submit(key, request)
         return self._keys[job]
