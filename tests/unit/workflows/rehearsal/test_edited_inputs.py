@@ -60,7 +60,9 @@ def write_archives(folder, edits=None, more=None, listing=OPEN + NAT):
             f"    inet 10.0.0.{n}/24 scope global eth0\n"
             "3: eth1: <BROADCAST,MULTICAST> mtu 1500 state DOWN\n"
         )
-        outputs = {"ip address show": addresses, "iptables-save -c": listing}
+        outputs = {"ip address show": addresses}
+        if listing is not None:
+            outputs["iptables-save -c"] = listing
         items = [{"path": f"files{path}", "file": path, "status": "ok"} for path in files]
         items += (
             {"path": f"commands/{k}.txt", "command": line, "status": "ok"} for k, line in enumerate(outputs)
@@ -124,6 +126,13 @@ def test_edited_rule_file_replaces_the_listed_table(rule, expected):
     write_archives("new", {(2, RULES): with_rule(rule)})
 
     assert check_change("old", "new", lab=False).exit_code is expected
+
+
+def test_rule_file_that_is_edited_in_an_archive_without_a_listing_is_evaluated():
+    write_archives("old", listing=None)
+    write_archives("new", {(2, RULES): with_rule("-A INPUT -p udp --dport 5405 -j ACCEPT")}, listing=None)
+
+    assert check_change("old", "new", lab=False).exit_code is ExitCode.PASSED
 
 
 def test_cluster_fw_that_is_edited_in_one_archive_applies_to_all_nodes():
@@ -193,3 +202,57 @@ def test_step_that_takes_nothing_from_its_folder_is_an_error(target):
 
     with pytest.raises(ArgumentError):
         rehearse("old", step=[f"apply {target} from interim"], lab=False)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "fault",
+    [{"sw.cfg": f"{SWITCH} switchport access vlan 20\nvlan 20\n"}, {f"n3{INTERFACES}": interfaces(33)}],
+)
+def test_repair_is_not_unverified_because_of_the_old_fault(fault):
+    write_trees("old")
+    write("old", fault)
+    write_trees("new")
+
+    report = check_change("old", "new", require_healthy=True, lab=False)
+
+    assert report.needs[0].before.health == "broken"
+    assert report.exit_code is ExitCode.PASSED
+
+
+def test_end_state_with_an_old_fault_fails_as_with_require_healthy():
+    write_trees("old")
+    write("old", {f"n1{RULES}": with_rule("-A INPUT -p tcp --dport 22 -j DROP")})
+
+    result = rehearse("old", step=["wait 5s"], lab=False)
+
+    assert result.end_state.exit_code is check_change("old", "old", require_healthy=True).exit_code
+    assert result.end_state.exit_code is ExitCode.FAILED
+
+
+@pytest.mark.parametrize(
+    ("lines", "is_applied"),
+    [
+        (" storm-control multicast level pps 5k\n", True),
+        (" storm-control multicast level 1.00\n", False),
+        (" switchport protected\n", True),
+        (
+            " ip access-group A in\nip access-list extended A\n deny tcp any any eq 23\n permit ip any any\n",
+            True,
+        ),
+        (
+            " ip access-group A in\nip access-list extended A\n deny ip any any ttl lt 2\n",
+            False,
+        ),
+        ("ip igmp snooping vlan 10 immediate-leave\n", True),
+    ],
+)
+def test_switch_line_needs_no_acceptance_if_the_replica_applies_it(lines, is_applied):
+    write_trees("old")
+    write_trees("new")
+    write("new", {"sw.cfg": SWITCH + lines})
+
+    result = rehearse("old", "new", step=["apply sw"], lab=False)
+
+    assert check_change("old", "new", lab=False).unverified
+    assert (not result.end_state.unverified) is is_applied

@@ -133,6 +133,9 @@ def test_cman_moves_to_udpu_only_with_a_full_stop(steps, is_safe):
     result = rehearse("old", "new", step=["apply cluster.conf", *steps], lab=False)
 
     assert result.runbook.trial.is_safe is is_safe
+    assert (
+        result.runbook.steps[0].commands[0].lines[0] == "cp /etc/pve/cluster.conf /etc/pve/cluster.conf.new"
+    )
 
 
 def test_default_encryption_of_corosync_2_separates_a_node_with_secauth_off():

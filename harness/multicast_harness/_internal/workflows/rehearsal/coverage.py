@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
 from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
@@ -18,7 +19,9 @@ from multicast_harness._internal.workflows.rehearsal.host_coverage import (
     runs_ignored_tree,
     unsupported_interfaces,
 )
+from multicast_harness._internal.workflows.rehearsal.switch_coverage import Place, path_lines, traffic_lines
 from multicast_harness._internal.workflows.rollout.cluster_check import change_effect
+from multicast_harness._internal.workflows.rollout.cluster_versions import has_redundant_ring
 from multicast_harness._internal.workflows.rollout.gate import Result
 from multicast_harness._internal.workflows.rollout.line_diff import Change, Unverified, changed_settings
 from multicast_harness._internal.workflows.rollout.needs.catalogue import list_needs
@@ -26,10 +29,6 @@ from multicast_harness._internal.workflows.rollout.needs.state import SiteState,
 from multicast_harness._internal.workflows.rollout.ordering.differences import switch_differs
 from multicast_harness._internal.workflows.rollout.ordering.steps import Action, Transition
 
-_Place = tuple[str, int]
-_APPLIED_PORT_KEYS = frozenset(
-    {"port", "mode", "vlan", "native", "vlans", "state", "mtu", "members", "lacp", "lacp_rate", "mlag"}
-)
 _FAILURE_SETTINGS = frozenset({ChangeEffect.FAILOVER, ChangeEffect.SHRINKING})
 """The settings that matter only when something fails, which a rehearsal does not show."""
 _DEVICE_KEYS = frozenset({"{", "model", "host", "port", "tls"})
@@ -41,35 +40,30 @@ def without_applied(result: Result, sites: Sequence[Site], states: Sequence[Site
     """Remove the unverified changes that the replica applies from the result of the change check."""
     old, new = states[:2]
     applied = {
-        *_switch_lines(old),
-        *_switch_lines(new),
+        *path_lines(old),
+        *path_lines(new),
         *_host_lines(sites, old, new),
-        *_cluster_lines(sites),
     }
+    # The replica lacks the second ring of corosync 2, to which any changed line may belong.
+    if not (has_redundant_ring(old.config) or has_redundant_ring(new.config)):
+        applied.update(_cluster_lines(sites))
     for node in old.running.keys() - new.running.keys():
         configuration, firewall = old.hosts[node].configuration, old.firewalls.get(node)
         applied.update([(configuration.ledger.source, 0)] if configuration else [])
         applied.update((name, 0) for _, name in (firewall.files if firewall else ()))
-    remaining = (item for item in result.unverified if (item.file, item.line) not in applied)
-    return replace(result, unverified=tuple(remaining))
+    with_cluster_traffic = traffic_lines(old, new) if result.unverified else set()
+    remaining, assumptions = [], []
+    for item in result.unverified:
+        place = item.file, item.line
+        if item.needs_input or (place not in applied and place not in with_cluster_traffic):
+            remaining.append(item)
+        elif place not in applied:
+            reason = f"rehearsed only with the cluster's traffic; {item.reason}"
+            assumptions.append(replace(item, reason=reason).out_of_scope(AssumptionCode.CLUSTER_TRAFFIC_ONLY))
+    return replace(result, unverified=tuple(remaining), assumptions=(*assumptions, *result.assumptions))
 
 
-def _switch_lines(state: SiteState) -> Iterator[_Place]:
-    """Yield the lines of the connected ports and of the VLANs that the hosts use."""
-    ends = [(cable.switch, cable.port) for cable in state.cables.values() if not cable.is_guess]
-    ends += (end for link in state.setting.links for end in link.ends)
-    for name, port in ends:
-        if port and (switch := state.switches.get(name)) is not None:
-            source = switch.configuration.ledger.source
-            for each in (switch.port(port), switch.group(port)):
-                yield from ((source, line) for key, line in each.lines.items() if key in _APPLIED_PORT_KEYS)
-    for switch in state.switches.values():
-        for number in state.setting.vlans & switch.device.vlans.keys():
-            if line := switch.device.vlans[number].lines.get("vlan"):
-                yield switch.configuration.ledger.source, line
-
-
-def _host_lines(sites: Sequence[Site], old: SiteState, new: SiteState) -> Iterator[_Place]:
+def _host_lines(sites: Sequence[Site], old: SiteState, new: SiteState) -> Iterator[Place]:
     members = {
         found.ledger.source: file.member
         for site in sites
@@ -118,7 +112,7 @@ def _participants(states: Sequence[SiteState]) -> set[str]:
     return names
 
 
-def _cluster_lines(sites: Sequence[Site]) -> Iterator[_Place]:
+def _cluster_lines(sites: Sequence[Site]) -> Iterator[Place]:
     old, new = (next((found for found in site.devices if found.device.cluster), None) for site in sites[:2])
     for change in changed_settings(old, new) if old and new else ():
         section, key = clause_key(change.setting.clause)

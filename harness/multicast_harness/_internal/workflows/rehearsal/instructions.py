@@ -10,7 +10,7 @@ from difflib import unified_diff
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.ingest.node_firewalls import FirewallFiles
 from multicast_harness._internal.scenario.cluster_config.editing import resolved_text
-from multicast_harness._internal.site.cluster import ClusterConfig
+from multicast_harness._internal.site.cluster import ClusterConfig, Program
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.rehearsal.switch_commands import switch_commands
 from multicast_harness._internal.workflows.rollout.line_diff import changed_settings
@@ -49,6 +49,14 @@ _PACEMAKER_COMMANDS = {
     Action.DISARM: ("pcs property set stonith-enabled=false",),
     Action.ARM: ("pcs property set stonith-enabled=true",),
     Action.RELOAD: ("pcs cluster reload corosync",),
+}
+_CMAN_COMMANDS = {
+    Action.RESTART: ("service rgmanager stop", "service cman restart", "service rgmanager start"),
+    Action.STOP: ("service rgmanager stop", "service cman stop"),
+    Action.START: ("service cman start", "service rgmanager start"),
+    Action.DISARM: ("service rgmanager stop", "fence_tool leave"),
+    Action.ARM: ("fence_tool join", "service rgmanager start"),
+    Action.RELOAD: ("cman_tool version -r",),
 }
 _POWER = {
     Action.POWER_OFF: "# switch the device off, or begin its restart",
@@ -141,6 +149,9 @@ def _quorum_device_commands(before: SiteState, after: SiteState) -> Iterator[Com
 def check_commands(transition: Transition) -> list[str]:
     """Return the commands that show whether the next step may follow, each with the expected result."""
     state, step = transition.after, transition.step
+    if _runs_cman(state):
+        expected = f"Nodes: {len(state.running)}, and no blocked activity" if state.running else "not running"
+        return [f"cman_tool status  # {expected}"]
     if not state.running:
         return ["systemctl is-active corosync  # inactive on all nodes"]
     status = "pvecm status" if state.setting.is_proxmox else "corosync-quorumtool -s"
@@ -164,6 +175,9 @@ def _merged(groups: Iterator[Commands] | Sequence[Commands]) -> list[Commands]:
 def _commands(operation: Operation, before: SiteState, after: SiteState) -> Commands:
     action, name, is_proxmox = operation.action, operation.device, before.setting.is_proxmox
     fixed = _PROXMOX_COMMANDS if is_proxmox else _PACEMAKER_COMMANDS
+    is_cman = _runs_cman(before)
+    if is_cman:
+        fixed = _CMAN_COMMANDS
     lines: Sequence[str]
     match action:
         case Action.SWITCH:
@@ -186,12 +200,17 @@ def _commands(operation: Operation, before: SiteState, after: SiteState) -> Comm
         case Action.POWER_OFF | Action.POWER_ON:
             is_node = name in before.setting.nodes and action is Action.POWER_OFF
             lines = ["systemctl poweroff  # or reboot" if is_node else _POWER[action]]
-        case Action.START if is_proxmox and not after.is_armed:
-            lines = ["systemctl start corosync"]  # The HA services stay stopped until their own step.
+        case Action.START if (is_proxmox or is_cman) and not after.is_armed:
+            # The HA services stay stopped until their own step.
+            lines = ["service cman start" if is_cman else "systemctl start corosync"]
         case _:
             lines = fixed[action]
-    everywhere = action in {Action.DISARM, Action.ARM} and is_proxmox
+    everywhere = action in {Action.DISARM, Action.ARM} and (is_proxmox or is_cman)
     return Commands((name or ("all nodes" if everywhere else ANY_NODE),), tuple(lines))
+
+
+def _runs_cman(state: SiteState) -> bool:
+    return state.config.program is Program.CMAN
 
 
 def _network(old: Host | None, new: Host | None, *, is_proxmox: bool) -> list[str]:
@@ -297,9 +316,11 @@ def _corosync_conf(operation: Operation, before: SiteState, after: SiteState) ->
     if new is None:
         return
     is_shared = operation.action is Action.DISTRIBUTE
-    path = "/etc/pve/corosync.conf.new" if is_shared else "/etc/corosync/corosync.conf"
+    is_cman, shared = new.program is Program.CMAN, f"/etc/pve/{new.file_name}"
+    local = "/etc/cluster/cluster.conf" if is_cman else "/etc/corosync/corosync.conf"
+    path = f"{shared}.new" if is_shared else local
     if is_shared:
-        yield f"cp /etc/pve/corosync.conf {path}"
+        yield f"cp {shared} {path}"
     if old is None:
         yield f"# copy {path} and /etc/corosync/authkey from a member, or join with the cluster's own tool"
         return
@@ -308,9 +329,9 @@ def _corosync_conf(operation: Operation, before: SiteState, after: SiteState) ->
     if (old.version or 0) > (new.version or 0):
         yield f"# set config_version to {(old.version or 0) + 1}, because the nodes reject a lower version"
     if is_shared:
-        yield f"mv {path} /etc/pve/corosync.conf"
+        yield "# activate the file in the HA tab of the web interface" if is_cman else f"mv {path} {shared}"
     elif before.setting.is_proxmox:
-        yield "# when the cluster has quorum again, copy this file to /etc/pve/corosync.conf"
+        yield f"# when the cluster has quorum again, copy this file to {shared}"
 
 
 def _differences(old: ClusterConfig, new: ClusterConfig) -> Iterator[str]:

@@ -13,6 +13,7 @@ from multicast_harness._internal.ingest.draft.site_network.hosts import Host, Ow
 from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP, Direction, Packet
 from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.workflows.rollout.line_diff import Change, Unverified
 from multicast_harness._internal.workflows.rollout.losses import ConnectivityLoss
@@ -74,7 +75,47 @@ class DeliberateMoves:
         if found.is_new_file:
             return found.file in self._new_files
         place = found.file, found.line
+        if place in self._repair_lines and not found.needs_input:
+            return True
         return place in enabling or (place in self._node_list_lines and self._check.replaces_link_simulations)
+
+    @cached_property
+    def _repair_lines(self) -> set[tuple[str, int]]:
+        """The lines that move the access port of a disconnected node to a VLAN in which its needs are met."""
+        if not self._check.comparison.are_met:
+            return set()
+        disconnected: set[str] = set()
+        for name, result in self._check.before.needs.items():
+            if (
+                result.health is Health.BROKEN
+                and self._check.after.needs.get(name, result).health is Health.HEALTHY
+            ):
+                disconnected.update(node for pair in result.pairs for node in pair)
+        lines = set()
+        for card, cable in self._old.cables.items():
+            old, new = (state.switches.get(cable.switch) for state in (self._old, self._new))
+            if (
+                card.host not in disconnected
+                or cable.is_guess
+                or not cable.port
+                or old is None
+                or new is None
+            ):
+                continue
+            if not self._joins_peers(card, old.group(cable.port), new.group(cable.port)):
+                continue
+            for switch in (old, new):
+                for port in (switch.port(cable.port), switch.group(cable.port)):
+                    numbers = (port.lines[key] for key in ("vlan", "vlans") if key in port.lines)
+                    lines.update((switch.configuration.ledger.source, number) for number in numbers)
+        return lines
+
+    def _joins_peers(self, card: Card, old: Port, new: Port) -> bool:
+        """Return whether an access port moves to a VLAN that another node's card was already in."""
+        if {old.mode, new.mode} != {"access"} or old.vlan == new.vlan:
+            return False
+        ports = self._old.switching.port_of.items()
+        return any(other.host != card.host and new.vlan in port.vlans for other, port in ports)
 
     @cached_property
     def _node_list_lines(self) -> set[tuple[str, int]]:

@@ -128,14 +128,17 @@ def _with_loaded_rules(old: Site, new: Site, file: Member) -> tuple[Site, Site]:
     """Replace the listing of a host's rules in NEW with the result of loading an edited file."""
     command = _LISTINGS[file.path]
     old_listing, listing = (_find_listing(site, file.host, command) for site in (old, new))
+    old_file = _files_by_host(old).get((file.host, file.path))
     if old_listing is None or listing is None:
-        return old, new
+        # Without a listing, the host is assumed to have loaded each version of the file.
+        if old_file is not None:
+            old = _without(old, {old_file.name}, [replace(old_file, command=command)])
+        return old, _without(new, {file.name}, [replace(file, command=command)])
     lines = file.text().splitlines()
     if not any(map(FLUSH_RULESET.fullmatch, lines)):
         replaced = {table.key for table in _tables(new, file)}
         lines += (table.text for table in _tables(new, listing) if table.key not in replaced)
     loaded = replace(file, command=listing.command, kind=listing.kind).with_text("\n".join(lines) + "\n")
-    old_file = _files_by_host(old).get((file.host, file.path))
     new = _without(new, {file.name, listing.name}, [loaded])
     return (
         _without(old, {old_file.name} if old_file else ()),

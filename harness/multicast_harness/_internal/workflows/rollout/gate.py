@@ -60,7 +60,11 @@ from multicast_harness._internal.workflows.rollout.rejections import (
     cluster_rejections,
     firewalld_rejections,
 )
-from multicast_harness._internal.workflows.rollout.simulation_limits import interferes, why_inconclusive
+from multicast_harness._internal.workflows.rollout.simulation_limits import (
+    find_obstacles,
+    interferes,
+    why_inconclusive,
+)
 from multicast_harness._internal.workflows.rollout.site import (
     Deployment,
     OtherLink,
@@ -211,9 +215,11 @@ class ChangeCheck:
                 continue
             comparisons.append(comparison)
             if comparison.snooping_risk:
-                unverified += self._report_unverified(comparison.snooping_risk)
+                unverified += self._report_unverified(comparison.snooping_risk, needs_input=True)
             if self._simulated_lines and not comparison.worse and (limit := self._inconclusive(comparison)):
-                unverified += self._report_unverified(f"{where} {limit}")
+                unverified += self._report_unverified(
+                    f"{where} {limit}", needs_input=bool(network.guessed_link)
+                )
         cluster = None
         if not any(found.worse and found.network.is_cluster for found in comparisons):
             cluster = self._check_cluster(campaign)
@@ -256,7 +262,8 @@ class ChangeCheck:
         blamed.update(
             (str(file.path), 0) for file in self._new if file.status is FileStatus.INVALID and rejections
         )
-        unverified.sort(key=lambda item: item.is_lost_redundancy)  # it must not hide another finding
+        # Only the first finding for a line is kept, so those that are the easiest to resolve come last.
+        unverified.sort(key=lambda item: (item.is_lost_redundancy, not item.needs_input))
         by_place: dict[tuple[str, int, str], Unverified] = {}
         for item in (item for item in unverified if (item.file, item.line) not in blamed):
             by_place.setdefault((item.file, item.line, "" if item.line else item.text or item.reason), item)
@@ -560,40 +567,32 @@ class ChangeCheck:
             comparison, self._simulated_lines, self._inventory, shares_queriers=self._networks.shares_queriers
         )
 
-    def _report_unverified(self, reason: str) -> list[Unverified]:
+    def _report_unverified(self, reason: str, *, needs_input: bool = False) -> list[Unverified]:
         """Report the changed multicast settings as unverified.
 
         If no multicast setting has changed, report the changed files instead.
         """
         if self._simulated_lines:
-            return [change.unverified(reason) for change in self._simulated_lines]
+            return [
+                replace(change.unverified(reason), needs_input=needs_input)
+                for change in self._simulated_lines
+            ]
         unchanged = {(file.name, file.digest) for file in self._old}
         changed = (file for file in self._new if (file.name, file.digest) not in unchanged)
-        return [Unverified(file=str(file.path), reason=reason) for file in changed]
+        return [Unverified(file=str(file.path), reason=reason, needs_input=needs_input) for file in changed]
 
     def _obstructed_changes(self) -> list[Unverified]:
-        """Report the changed multicast settings as unverified if an unmodelled feature could alter their
-        effect.
-        """
-        hosts = {pair.new.ledger.source for pair in self._hosts if is_host(pair.new)}
-        obstacles = [
-            assumption
-            for assumption in self._networks.planned_cluster.assumptions
-            if assumption.kind is AssumptionKind.STAND_IN and assumption.file in hosts
-            if not self._unicast_transport or any(not network.is_cluster for network in self.networks)
-        ]
-        obstacles += (
-            assumption
-            for network in self.networks
-            if not (network.is_cluster and self._unicast_transport)
-            for assumption in network.planned.draft.assumptions
-            if interferes(assumption)
+        """Report the changed multicast settings as unverified if an unmodelled feature could affect them."""
+        obstacles = find_obstacles(
+            self.networks,
+            self._networks.planned_cluster,
+            {pair.new.ledger.source for pair in self._hosts if is_host(pair.new)},
+            is_unicast=bool(self._unicast_transport),
         )
         if not obstacles or not self._simulated_lines:
             return []
-        return self._report_unverified(
-            f"the effect of this change depends on {obstacles[0].location}: {obstacles[0].reason}"
-        )
+        reason = f"the effect of this change depends on {obstacles[0].location}: {obstacles[0].reason}"
+        return self._report_unverified(reason, needs_input=any(map(interferes, obstacles)))
 
 
 def _announce(on_progress: Callable[[int, str], None], done: int, where: str, step: str) -> None:

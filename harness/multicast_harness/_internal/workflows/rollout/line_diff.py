@@ -30,6 +30,7 @@ class Unverified:
     For a changed line, ``change`` is "added", "removed" or "moved". For a whole file, ``change`` is empty and
     ``line`` is 0. The location of a removed line refers to the old file, and all other locations refer to the
     new file. ``is_lost_redundancy`` is true if the only effect is that a LAG or a bond has fewer links.
+    ``needs_input`` is true if the doubt results from missing or unparsed input, so that no lab resolves it.
     """
 
     file: str
@@ -39,6 +40,7 @@ class Unverified:
     reason: str
     is_lost_redundancy: bool = False
     is_new_file: bool = False
+    needs_input: bool = False
 
     def out_of_scope(self, code: AssumptionCode = AssumptionCode.CHANGE_OUT_OF_SCOPE) -> Assumption:
         """Convert an unverified configuration change to an assumption.

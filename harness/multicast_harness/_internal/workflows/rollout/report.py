@@ -270,10 +270,10 @@ class ChangeReport:
             others = f" (and {len(more)} more)" if more else ""
             option = f"--accept-loss {shlex.quote(first.selector)}"
             return f"FAILED: {first.reason}{others}; if this is intended, accept it with {option}"
-        return self._unverified_verdict() or self._passed_verdict() + self._condition
+        return self._unverified_verdict() or self._passed_verdict() + self.condition
 
     @property
-    def _condition(self) -> str:
+    def condition(self) -> str:
         """The clause that restricts a pass on an unknown switch, or an empty string."""
         if any(found.needs_flooding for found in self.result.comparisons):
             return "; this assumes that the switch, which is not in the input, does not snoop"

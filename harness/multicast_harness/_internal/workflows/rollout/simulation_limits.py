@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionTopic
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind, AssumptionTopic
 from multicast_harness._internal.ingest.configs.base.line_coverage import MULTICAST_CONTROL_SYNTAX
+from multicast_harness._internal.ingest.draft.model import Draft
 from multicast_harness._internal.site.devices import vlan_subject
 from multicast_harness._internal.workflows.rollout.comparison import Comparison
 from multicast_harness._internal.workflows.rollout.inventory import Inventory
 from multicast_harness._internal.workflows.rollout.line_diff import Change
+from multicast_harness._internal.workflows.rollout.network_models import Network
 
 
 def why_inconclusive(
@@ -34,6 +36,23 @@ def why_inconclusive(
             "with port descriptions, a neighbour table or a cabling file"
         )
     return ""
+
+
+def find_obstacles(
+    networks: Sequence[Network], cluster: Draft, host_files: Collection[str], *, is_unicast: bool
+) -> list[Assumption]:
+    """Return the assumptions on which the effect of a changed multicast setting may depend.
+
+    ``cluster`` is the draft of the cluster after the change. ``is_unicast`` is true if it needs no multicast.
+    """
+    with_multicast = [network for network in networks if not (network.is_cluster and is_unicast)]
+    obstacles: list[Assumption] = []
+    if with_multicast or not is_unicast:
+        of_hosts = (assumption for assumption in cluster.assumptions if assumption.file in host_files)
+        obstacles += (assumption for assumption in of_hosts if assumption.kind is AssumptionKind.STAND_IN)
+    for network in with_multicast:
+        obstacles += filter(interferes, network.planned.draft.assumptions)
+    return obstacles
 
 
 def interferes(assumption: Assumption) -> bool:

@@ -23,6 +23,7 @@ from multicast_harness._internal.ingest.draft.redaction import redacted_lines
 from multicast_harness._internal.ingest.file_parser import InputFile
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.devices import Device
+from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.workflows.rollout.blame import Blame, Culprit
 from multicast_harness._internal.workflows.rollout.cluster_check import ClusterComparison
 from multicast_harness._internal.workflows.rollout.host_ports import HostPorts
@@ -114,7 +115,8 @@ def _surroundings(
     for interface in (found for device in others for found in device.network.interfaces.values()):
         taken.update(text.partition("/")[0] for text in interface.addresses or ())
     nodes = inventory.cluster.nodes
-    taken.update(node.address for node in nodes if not node.has_made_up_address)
+    own_node = match_device_name(host, [node.name for node in nodes])
+    taken.update(node.address for node in nodes if not node.has_made_up_address and node.name != own_node)
     switches = [other.new.device for other in pairs if other.new.platform.profile]
     sizes = [switch.max_packet_size(port) for switch in switches for port in switch.ports.values()]
     uplinks = (uplink((pair.old,), node.name, node.address, inventory.cluster.subnet) for node in nodes)

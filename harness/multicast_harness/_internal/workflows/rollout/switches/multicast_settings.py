@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
-from dataclasses import fields
+from dataclasses import fields, replace
 from typing import NamedTuple
 
 from multicast_harness._internal.assumptions import Assumption
@@ -50,6 +50,7 @@ class _Difference(NamedTuple):
     syntax: str = ""
     is_assumed: bool = False
     """Whether the difference passes with an assumption."""
+    needs_input: bool = False
 
 
 def multicast_settings(device: Device, vlan: int) -> dict[str, object]:
@@ -104,7 +105,7 @@ def multicast_findings(switch: SwitchChange) -> Iterator[Unverified | Assumption
     """Yield the changed multicast settings whose effect the simulation does not show."""
     reported = set()
     for vlan in sorted(switch.inventory.active_vlans):
-        for reason, syntax, is_assumed in _differences(switch, vlan):
+        for reason, syntax, is_assumed, needs_input in _differences(switch, vlan):
             if syntax:
                 changes = [
                     found for found in switch.pair.changes if re.search(syntax, found.setting.clause.text)
@@ -115,7 +116,7 @@ def multicast_findings(switch: SwitchChange) -> Iterator[Unverified | Assumption
                 reported.add(reason)
                 changes = changes or [*filter(is_multicast_change, switch.pair.changes)]
                 for item in switch.unverified(changes, reason):
-                    yield item.out_of_scope() if is_assumed else item
+                    yield item.out_of_scope() if is_assumed else replace(item, needs_input=needs_input)
 
 
 def _differences(switch: SwitchChange, vlan: int) -> Iterator[_Difference]:
@@ -138,7 +139,7 @@ def _differences(switch: SwitchChange, vlan: int) -> Iterator[_Difference]:
             reason = f"the simulation does not exercise this setting ({name.replace('_', ' ')})"
             yield _Difference(reason, syntax, is_assumed=name in _SPEEDS_UP)
         elif key == "querier.address" and is_querier and not {key, "interface.address"} & after.keys():
-            yield _Difference("the querier loses its address and may stop sending queries")
+            yield _Difference("the querier loses its address and may stop sending queries", needs_input=True)
 
 
 def _has_querier(device: Device, vlan: int) -> bool:

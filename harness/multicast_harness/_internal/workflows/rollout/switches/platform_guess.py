@@ -19,7 +19,7 @@ def without_platform_guesses(pairing: Pairing) -> Pairing:
     for pair in pairing.devices:
         changes = list(filter(is_setting, pair.changes))
         doubt = _doubt(pair) if changes and pair.old.platform.profile else ""
-        findings += (change.unverified(doubt) for change in changes if doubt)
+        findings += (replace(change.unverified(doubt), needs_input=True) for change in changes if doubt)
         devices.append(DevicePair(pair.old, pair.old) if doubt else pair)
     return replace(pairing, devices=devices, findings=findings)
 

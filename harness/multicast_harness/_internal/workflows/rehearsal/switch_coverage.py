@@ -1,0 +1,99 @@
+"""Find the lines of the switch configurations that a replica applies."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
+from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.draft.site_network.builder import build_network
+from multicast_harness._internal.site.devices import vlan_subject
+from multicast_harness._internal.workflows.rollout.line_diff import changed_settings
+from multicast_harness._internal.workflows.rollout.needs.state import SiteState
+from multicast_harness._internal.workflows.rollout.switches.multicast_settings import (
+    is_multicast_change,
+    multicast_settings,
+)
+
+Place = tuple[str, int]
+_PORT_KEYS = frozenset(
+    {"port", "mode", "vlan", "native", "vlans", "state", "mtu", "members", "lacp", "lacp_rate", "mlag"}
+)
+
+
+def path_lines(state: SiteState) -> Iterator[Place]:
+    """Yield the lines that set the VLANs, MTUs and LAGs of the connected ports, or declare a used VLAN."""
+    for name, port in _known_ports(state):
+        switch = state.switches[name]
+        source = switch.configuration.ledger.source
+        for each in (switch.port(port), switch.group(port)):
+            yield from ((source, line) for key, line in each.lines.items() if key in _PORT_KEYS)
+    for switch in state.switches.values():
+        for number in state.setting.vlans & switch.device.vlans.keys():
+            if line := switch.device.vlans[number].lines.get("vlan"):
+                yield switch.configuration.ledger.source, line
+
+
+def traffic_lines(old: SiteState, new: SiteState) -> set[Place]:
+    """Return the lines of filters, delays and multicast settings that the replica's switches have.
+
+    Their effect depends on the traffic, of which a replica has only that of the cluster.
+    """
+    places = {*_transcribed_lines(old), *_transcribed_lines(new)}
+    for name in old.switches.keys() & new.switches.keys():
+        before, after = old.switches[name].configuration, new.switches[name].configuration
+        if before is not after:
+            places.update(_multicast_lines(before, after, new.setting.vlans))
+    return places
+
+
+def _known_ports(state: SiteState) -> list[tuple[str, str]]:
+    ends = [(cable.switch, cable.port) for cable in state.cables.values() if not cable.is_guess]
+    ends += (end for link in state.setting.links for end in link.ends)
+    return [(switch, port) for switch, port in ends if port and switch in state.switches]
+
+
+def _transcribed_lines(state: SiteState) -> Iterator[Place]:
+    """Yield the lines that the transcription of the switches cites, if the parser has stored all of them."""
+    entries = build_network(state.layout()).switches
+    for name, switch in state.switches.items():
+        entry, ledger = entries[name], switch.configuration.ledger
+        cited = set(_citations(entry))
+        for port, settings in entry.get("ports", {}).items():
+            # A limit in percent or in bits per second is cited, but has no equivalent in a scenario.
+            if port not in entry.get("storm_control", {}):
+                cited.discard(settings.get("lines", {}).get("storm_control"))
+        for line, status, _ in ledger:
+            is_stored = status is LineStatus.USED and not ledger.unstored(line)
+            if is_stored and f"{ledger.source}:{line.number}" in cited:
+                yield ledger.source, line.number
+
+
+def _citations(value: object) -> Iterator[str]:
+    """Yield the values of all ``line`` and ``lines`` keys in a part of a scenario."""
+    if isinstance(value, list):
+        for item in value:
+            yield from _citations(item)
+    elif isinstance(value, Mapping):
+        for key, item in value.items():
+            if key == "line":
+                yield item
+            elif key == "lines":
+                yield from item.values()
+            else:
+                yield from _citations(item)
+
+
+def _multicast_lines(old: Configuration, new: Configuration, vlans: frozenset[int]) -> Iterator[Place]:
+    """Yield the changed snooping and querier lines that can affect one of the replica's VLANs."""
+    subjects = set()
+    for vlan in vlans:
+        if multicast_settings(old.device, vlan) != multicast_settings(new.device, vlan):
+            subjects.add(vlan_subject(vlan))
+            subjects.update(svi.name for side in (old, new) for svi in side.device.svis(vlan))
+    if not subjects:
+        return
+    for change in filter(is_multicast_change, changed_settings(old, new)):
+        setting = change.setting
+        if setting.is_used and (not setting.subjects or not subjects.isdisjoint(setting.subjects)):
+            yield setting.file, setting.line.number
