@@ -87,9 +87,12 @@ class Site:
         return "\n".join([*lines, "end", ""])
 
 
-def parser_for(folder, old, new=None):
+def parser_for(folder, old, new=None, *, has_switches=True):
     """Write two versions of a site, and return the parser of the steps between them."""
     paths = old.write(folder / "old"), (new or old).write(folder / "new")
+    if not has_switches:
+        for path in list(folder.glob("*/*.cfg")):
+            path.unlink()
     return StepParser(*resolve_versions(read_snapshots(*paths, lambda _: None)).states)
 
 

@@ -175,7 +175,7 @@ def _nodes(nodes: tuple[DraftNode, ...]) -> Iterator[str]:
 
 def node_lines(node: DraftNode) -> Iterator[str]:
     """Yield the YAML lines for one node in the ``nodes`` section."""
-    settings = _node_data(node)
+    settings = node_data(node)
     why = f"  # {node.why}" if node.why else ""
     if not node.firewall and not node.nics:
         yield f"    {_key(node.name)}: {_flow(settings)}{why}"
@@ -196,7 +196,8 @@ def _nic_lines(host: DraftNode) -> Iterator[str]:
         yield f"        {nic.nic}: {_flow(_interface_data(nic))}" + (f"  # {nic.why}" if nic.why else "")
 
 
-def _node_data(node: DraftNode) -> dict[str, ScenarioValue]:
+def node_data(node: DraftNode) -> dict[str, ScenarioValue]:
+    """Return the entry of a node in the ``nodes`` section, without its firewall."""
     if not node.nics:
         return {**_interface_data(node), **node.kernel}
     settings: dict[str, ScenarioValue] = {"nics": {nic.nic: _interface_data(nic) for nic in node.interfaces}}

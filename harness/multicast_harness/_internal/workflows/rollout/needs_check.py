@@ -120,7 +120,8 @@ class NeedsCheck:
 
     def __init__(self, versions: Versions, source: str) -> None:
         self._versions, self.source = versions, source
-        self.old, self.new = versions.states[:2]
+        setting = replace(versions.states[0].setting, simulates_snooping=False)
+        self.old, self.new = (replace(state, setting=setting) for state in versions.states[:2])
         self.before, self.after = Assessment(self.old), Assessment(self.new)
         self._old_config, self._new_config = self.old.config, self.new.config
         known = {need.name for state in (self.old, self.new) for need in list_needs(state)}

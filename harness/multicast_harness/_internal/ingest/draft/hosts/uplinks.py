@@ -192,6 +192,12 @@ def ipv4_addresses(device: Device) -> Iterator[tuple[str, IPv4Interface]]:
                     yield name, IPv4Interface(text)
 
 
+def bridge_uplink(host: Configuration, bridge: Bridge) -> Uplink:
+    """Return the uplink of a bridge, which need not have an address."""
+    addresses = (str(own.ip) for owner, own in ipv4_addresses(host.device) if owner == bridge.name)
+    return _trace_uplink(host, bridge.name, next(addresses, ""))
+
+
 def _trace_uplink(host: Configuration, interface: str, address: str) -> Uplink:
     """Follow the layers that a scenario can represent, which end at a second bridge or at a tunnel."""
     device, port = host.device, interface

@@ -20,7 +20,7 @@ from multicast_harness._internal.ingest.draft.text import (
     _flow,
     _interface_data,
     _link_data,
-    _node_data,
+    node_data,
 )
 from multicast_harness._internal.scenario.cluster_config.redaction import without_secrets
 
@@ -79,7 +79,7 @@ def network_of(draft: Draft) -> Data:
     """Convert a draft's network to the data structure of a scenario file's ``network`` section."""
     return {
         "switches": {switch.name: {**switch.settings, "bond": switch.bond} for switch in draft.switches},
-        "nodes": {node.name: _node_data(node) for node in (*draft.nodes, *draft.servers)},
+        "nodes": {node.name: node_data(node) for node in (*draft.nodes, *draft.servers)},
         "links": [_link_data(link) for link in draft.links],
     }
 
@@ -204,10 +204,10 @@ def _placement(network: Data, written: Data, node: DraftNode, places: frozenset[
     current = access_switches(network, written)
     if current & read != places:
         return f"the scenario connects it to {_names(current)}, but the input connects it to {_names(places)}"
-    if attached_to(written) != attached_to(_node_data(node)):
+    if attached_to(written) != attached_to(node_data(node)):
         is_bridged = node.on not in places
         return f"the input connects it through the bridge {node.on}" if is_bridged else ""
-    drafted = _node_data(node)
+    drafted = node_data(node)
     expected: dict[str, Any] = {key: drafted.get(key) for key in ("vlan", "port_mtu")}
     if any(port for _, port in node.ends):
         expected |= {key: drafted.get(key) for key in ("on", "tagged")}

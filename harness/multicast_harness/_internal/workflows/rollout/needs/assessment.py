@@ -10,6 +10,7 @@ from functools import cached_property
 from itertools import combinations
 from weakref import WeakKeyDictionary
 
+from multicast_harness._internal.net.protocols.firewall.packet import UDP
 from multicast_harness._internal.site.cluster import LinkMode
 from multicast_harness._internal.workflows.rollout.needs.catalogue import (
     QUORUM,
@@ -24,6 +25,7 @@ from multicast_harness._internal.workflows.rollout.needs.membership import (
     derive_membership,
     incompatibility,
 )
+from multicast_harness._internal.workflows.rollout.needs.multicast import Multicast
 from multicast_harness._internal.workflows.rollout.needs.state import SiteState, cluster_nodes
 
 Pair = tuple[str, str]
@@ -71,15 +73,29 @@ class Assessment:
     def __init__(self, state: SiteState) -> None:
         self.state = state
         self._tracer = Tracer(state.powered_hosts, state.switching, state.firewall)
+        self._multicast = Multicast(state)
         self._outcomes: dict[Connection, Outcome] = {}
 
     def outcome(self, connection: Connection) -> Outcome:
         """Return the result of one connection."""
         if connection not in self._outcomes:
-            off = self.state.off.intersection((connection.sender, connection.receiver))
-            found = Outcome(Health.BROKEN, f"{min(off)} is off") if off else self._tracer.evaluate(connection)
-            self._outcomes[connection] = found
+            self._outcomes[connection] = self._evaluate(connection)
         return self._outcomes[connection]
+
+    def _evaluate(self, connection: Connection) -> Outcome:
+        if off := self.state.off.intersection((connection.sender, connection.receiver)):
+            return Outcome(Health.BROKEN, f"{min(off)} is off")
+        traced = self._tracer.evaluate(connection)
+        # Switches flood the link-local group of VRRP, so only corosync's group depends on snooping.
+        is_snooped = connection.group is not None and connection.protocol == UDP
+        # The path is known if the outcome is not broken, and at most a firewall rule is uncertain.
+        has_path = traced.health is not Health.BROKEN and bool(traced.mtu or traced.place)
+        if not (is_snooped and has_path and self.state.setting.simulates_snooping):
+            return traced
+        simulated = self._multicast.outcome(connection)
+        if simulated.health is Health.BROKEN:
+            return simulated
+        return replace(simulated, mtu=traced.mtu) if simulated.health.rank > traced.health.rank else traced
 
     @cached_property
     def _corosync(self) -> list[Need]:

@@ -9,6 +9,7 @@ from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network
 from itertools import permutations
 
 from multicast_harness._internal.net.protocols.firewall.packet import UDP, VRRP
+from multicast_harness._internal.net.protocols.totem.group import group_of
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.cluster import ClusterConfig, Transport
 from multicast_harness._internal.site.devices import STANDARD_MTU
@@ -132,8 +133,15 @@ def _link_connections(connection: Connection, config: ClusterConfig, number: int
     unicast = replace(
         connection, protocol=UDP, port=config.port, source_port=source_port, size=size, needs_equal_mtus=False
     )
-    has_group = config.transport.needs_multicast and config.group is not None and not config.broadcast
-    return [unicast, replace(unicast, group=config.group)] if has_group else [unicast]
+    if not config.transport.needs_multicast or config.broadcast:
+        return [unicast]
+    return [unicast, replace(unicast, group=_multicast_group(config))]
+
+
+def _multicast_group(config: ClusterConfig) -> Address:
+    """Return the group of the first ring, which the file may leave to be derived from the cluster's name."""
+    derived = parse_address(config.rings[0].group) if config.rings else None
+    return config.group or derived or group_of(config.name)
 
 
 def _add_server(state: SiteState, need: Need, clients: Iterable[str], host: str, port: int) -> None:

@@ -50,6 +50,8 @@ class Setting:
     flows: Sequence[NamedFlow] = ()
     ceph_nodes: Mapping[str, frozenset[str]] = field(default_factory=dict)
     ignored: frozenset[str] = frozenset()
+    simulates_snooping: bool = True
+    """Whether the needs include the effects of snooping. The change check simulates them separately."""
 
 
 @dataclass(frozen=True, eq=False, kw_only=True)
@@ -75,6 +77,8 @@ class SiteState:
     outage: Outage = field(default_factory=Outage)
     previous: SiteState | None = field(default=None, repr=False)
     """The state before the last step, on which quorum depends. It is None at the start of a rollout."""
+    lasts_s: float | None = None
+    """The length of the state if it is part of a restart. Otherwise, the operator may pause in it."""
 
     @property
     def config(self) -> ClusterConfig:

@@ -99,6 +99,8 @@ def perform(state: SiteState, step: Step) -> Transition:
     after = transition.after
     if after is state:
         return transition
+    is_device_restart = bool(step.hold_s and step.devices(Action.POWER_OFF))
+    after = replace(after, lasts_s=step.hold_s if is_device_restart else None)
     restarting = step.devices(Action.RESTART)
     if not restarting:
         return replace(transition, after=replace(after, previous=state))
