@@ -29,6 +29,8 @@ _RECOVERY_S = 30
 
 corosync declares a node failed in less than this time.
 """
+_START_UP_S = 60
+"""The time within which the hosts have answered a querier's two start-up queries (RFC 3376, section 8.6)."""
 _TRAFFIC = "totem"
 _MAX_EXPLAINED = 60
 
@@ -40,6 +42,12 @@ class Loss:
     at_s: float
     lasts_s: float = 0.0
     why: str = ""
+    last_at_s: float = field(default=HOUR_S, compare=False)
+    """The time of the last lost packet."""
+
+    def breaks_cluster(self, token_s: float) -> bool:
+        """Return whether the loss exceeds a token timeout, and continues after the queriers have started."""
+        return self.lasts_s > token_s and self.last_at_s > _START_UP_S
 
 
 Pair = tuple[str, str]
@@ -152,5 +160,6 @@ def _losses(history: History, stream: PlanStream) -> dict[Pair, Loss]:
             first = row.find(0, allowed.stop)
         if first >= 0:
             lasts_s = row.count(0, first, flow.count) * stream.period_s
-            losses[sender, receiver] = Loss(at_s=stream.sent_at(first), lasts_s=lasts_s)
+            last_at_s = stream.sent_at(row.rfind(0, first, flow.count))
+            losses[sender, receiver] = Loss(at_s=stream.sent_at(first), lasts_s=lasts_s, last_at_s=last_at_s)
     return losses

@@ -163,7 +163,9 @@ class NeedsCheck:
         sides = zip((self._old_config, self._new_config), (first.today, first.planned), strict=True)
         reasons = []
         for config, result in sides:
-            losses = [(pair, loss) for pair, loss in result.losses.items() if loss.lasts_s > config.token_s]
+            losses = [
+                (pair, loss) for pair, loss in result.losses.items() if loss.breaks_cluster(config.token_s)
+            ]
             text = "".join(f"multicast from {pair[0]} to {pair[1]} is lost" for pair, _ in losses[:1])
             reasons.append(text if config.transport.needs_multicast else "")
         changes = []

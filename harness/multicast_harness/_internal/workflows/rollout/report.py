@@ -471,7 +471,8 @@ def _comparison_data(comparison: Comparison) -> dict[str, object]:
     def losses(difference: Difference, pairs: dict[Pair, Loss]) -> Iterator[dict[str, object]]:
         for (sender, receiver), loss in pairs.items():
             restarted = difference.planned.restarted or None
-            yield {"sender": sender, "receiver": receiver, "restarted": restarted, **asdict(loss)}
+            details = {"at_s": loss.at_s, "lasts_s": loss.lasts_s, "why": loss.why}
+            yield {"sender": sender, "receiver": receiver, "restarted": restarted, **details}
 
     differences = comparison.differences
     return {

@@ -114,10 +114,10 @@ class Multicast:
 
         token_s = self._state.files[receiver].token_s
         loss = result.unfiltered.losses.get(pair)
-        if loss is not None and loss.lasts_s > token_s:
+        if loss is not None and loss.breaks_cluster(token_s):
             return Outcome(Health.BROKEN, result.unfiltered.explanation), loss.at_s
         loss = result.filtered.losses.get(pair)
-        if loss is not None and loss.lasts_s > token_s:
+        if loss is not None and loss.breaks_cluster(token_s):
             cause = result.filters.get(receiver) or next(iter(result.filters.values()))
             health = Health.BROKEN if cause.is_certain else Health.UNKNOWN
             reason = f"{_describe_loss(pair, loss)}, because {cause.reason}"
@@ -194,7 +194,8 @@ def _simulate(trial: _Trial) -> _Delivery:
         return _Delivery(error=str(prediction.outcome.error))
 
     measured = measure_delivery(prediction)
-    losses = {pair: loss for pair, loss in measured.losses.items() if pair not in measured.unicast_losses}
+    lasting = {pair: loss for pair, loss in measured.losses.items() if loss.breaks_cluster(token_s=0.0)}
+    losses = {pair: loss for pair, loss in lasting.items() if pair not in measured.unicast_losses}
     queriers = []
     for switch in plan.switches:
         queriers += [config.querier for config in switch.behaviour.values() if config.querier is not None]
