@@ -66,7 +66,7 @@ def crosses_router(plan: Plan, traffic: str) -> bool:
 
     Such entries are always permanent on a managed host, because the host has no gateway routes.
     """
-    next_hops = NextHops(plan.hosts, plan.links)
+    next_hops = NextHops(plan.hosts, plan.links_after(0))
     return bool(next_hops) and any(
         name == traffic and sender.managed and next_hops.over(sender.switch, receiver.switch) is not None
         for name, sender, receiver in _unicast_pairs(plan)

@@ -25,7 +25,7 @@ def path_rates(plan: Plan, sender: str, receiver: str) -> Iterator[tuple[float, 
     The rate is infinite if no link limits it, and None if there is no path. If there are several paths, the
     fastest path counts.
     """
-    routes = Routes(plan.hosts, plan.switches, plan.links)
+    routes = Routes(plan.hosts, plan.switches, plan.links_after(0))
     source = routes.interface(plan.host(sender), plan.host(receiver).address)
     edges = _edges(plan, source, receiver)
     rates = {impaired.end: _rate(impaired) for impaired in plan.impaired}

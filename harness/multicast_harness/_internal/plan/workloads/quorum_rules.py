@@ -84,7 +84,7 @@ def device_interface(plan: Plan, cluster: PlanCorosync, node: str) -> PlanHost:
     if len(plan.interfaces_of(host.owner)) == 1:
         return host
     server = plan.host(cluster.qnetd_host).unicast_for(cluster.group)
-    return plan.host(Routes(plan.hosts, plan.switches, plan.links).interface(host, server))
+    return plan.host(Routes(plan.hosts, plan.switches, plan.links_after(0)).interface(host, server))
 
 
 def device_port(tools: tuple[PlanTool, ...], cluster: PlanCorosync) -> int:
