@@ -16,7 +16,6 @@ from tests.rehearsed_hosts import ovs_host, parse_host, stanza
 
 pytestmark = [
     pytest.mark.lab,
-    pytest.mark.usefixtures("kernel"),
     pytest.mark.skipif(
         vswitchd.missing() is not None,
         reason="Open vSwitch is not installed; fix: apt-get install openvswitch-switch",
@@ -49,33 +48,47 @@ def node(peer: str, text: str) -> dict:
     return {"nics": nics, "linux": {"managed": False, "commands": commands("", text)}}
 
 
+def change(at_s: int, old: str, new: str) -> dict:
+    return {"at": f"{at_s}s", "linux": {"node": "n2", "commands": commands(old, new)}}
+
+
+def probe(folder, backend: str, timeline: list[dict], times_s: list[int]) -> list[bool]:
+    """Return whether two directly cabled hosts can exchange large TCP segments at each time."""
+    traffic = {"connections": {"n1": "10.0.50.1", "n2": "10.0.50.2"}, "protocol": "tcp", "port": 22}
+    scenario = {
+        "scenario": "Open vSwitch on hosts",
+        "source": "a test",
+        "speed": 1,
+        "duration": f"{times_s[-1] + 1}s",
+        "network": {"nodes": {"n1": node("n2", ovs_host(1)), "n2": node("n1", ovs_host(2))}},
+        "traffic": {"ssh": traffic | {"size": 9000, "at": [f"{at_s}s" for at_s in times_s]}},
+        "timeline": timeline,
+        "expect": [{"connects": "ssh", "at": f"{times_s[0]}s"}],
+    }
+    file = folder / "hosts.scenario.yaml"
+    file.write_text(json.dumps(scenario, indent=1))
+    (plan,) = build_all(file)
+    with Runs(jobs=1) as runs:
+        runs.submit("run", RunRequest(plan=plan, backend=backend, parent=folder))
+        outcome = runs.wait("run")
+    assert not outcome.fault
+    failed = History(read(outcome.folder), plan).connections.failed
+    return [failed("ssh", at_s) == frozenset() for at_s in times_s]
+
+
+@pytest.mark.usefixtures("kernel")
 def test_daemon_follows_changes_and_starts_again_after_a_reset(tmp_path):
     timeline = []
     for number in range(1, len(STATES)):
-        change = commands(STATES[number - 1][0], STATES[number][0])
-        timeline.append({"at": f"{number * STEP_S}s", "linux": {"node": "n2", "commands": change}})
+        timeline.append(change(number * STEP_S, STATES[number - 1][0], STATES[number][0]))
     crash_s = len(STATES) * STEP_S
     timeline += [{"at": f"{crash_s}s", "crash": "n2"}, {"at": f"{crash_s + STEP_S}s", "boot": "n2"}]
     expected = [*(is_reachable for _, is_reachable in STATES), False, True]
     times_s = [number * STEP_S + 4 for number in range(len(expected))]
-    probe = {"connections": {"n1": "10.0.50.1", "n2": "10.0.50.2"}, "protocol": "tcp", "port": 22}
-    scenario = {
-        "scenario": "Open vSwitch on hosts",
-        "source": "a test",
-        "duration": f"{len(expected) * STEP_S}s",
-        "network": {"nodes": {"n1": node("n2", ovs_host(1)), "n2": node("n1", STATES[0][0])}},
-        "traffic": {"ssh": probe | {"size": 9000, "at": [f"{at_s}s" for at_s in times_s]}},
-        "timeline": timeline,
-        "expect": [{"connects": "ssh", "at": f"{times_s[0]}s"}],
-    }
-    file = tmp_path / "hosts.scenario.yaml"
-    file.write_text(json.dumps(scenario, indent=1))
-    (plan,) = build_all(file)
 
-    with Runs(jobs=1) as runs:
-        runs.submit("run", RunRequest(plan=plan, backend="virtual", parent=tmp_path))
-        outcome = runs.wait("run")
+    assert probe(tmp_path, "virtual", timeline, times_s) == expected
 
-    assert not outcome.fault
-    failed = History(read(outcome.folder), plan).connections.failed
-    assert [not failed("ssh", at_s) for at_s in times_s] == expected
+
+def test_userspace_datapath_separates_vlans(tmp_path):
+    timeline = [change(4, ovs_host(2), ovs_host(2, tag=51))]
+    assert probe(tmp_path, "netns", timeline, [1, 5]) == [True, False]

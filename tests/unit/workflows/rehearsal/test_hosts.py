@@ -146,18 +146,19 @@ def test_removed_columns_return_to_their_defaults():
         "ovs_extra set Bridge vmbr0 mcast_snooping_enable=true other_config:mcast-snooping-aging-time=60"
     )
     (command,) = commands(ovs_host(bridge=(snooping,)), ovs_host(bond="bond_mode=balance-tcp"))
+    (bridge,) = table(ovs_host()).vswitch.bridges
     assert command.split(" -- ") == [
-        "ovs-vsctl remove Bridge vmbr0 other_config mcast-snooping-aging-time",
-        "set Bridge vmbr0 mcast_snooping_enable=false",
+        f"ovs-vsctl remove Bridge {bridge} other_config mcast-snooping-aging-time",
+        f"set Bridge {bridge} mcast_snooping_enable=false",
         "clear Port bond0 lacp",
     ]
 
 
 def test_migration_releases_the_cards_before_the_new_bridge_takes_them():
-    assert commands(ovs_host(), linux_bridge())[0] == "ovs-vsctl del-br vmbr0"
+    assert commands(ovs_host(), linux_bridge())[0].startswith("ovs-vsctl del-br ")
     back = commands(linux_bridge(), ovs_host())
     assert back[0] == "ip link del vmbr0"
-    assert back[-1].startswith("ovs-vsctl add-br vmbr0 ")
+    assert back[-1].startswith("ovs-vsctl add-br ")
 
 
 @pytest.mark.parametrize(

@@ -125,10 +125,12 @@ class VirtualBackend:
         return GuestConnection(self._found(), plan, options, emit)
 
     def _run(self, plan: Plan, options: Options, emit: Emit) -> None:
+        from multicast_harness._internal.engine.netns.hosts.host_state import tool_users  # noqa: PLC0415
         from multicast_harness._internal.engine.virtual import memory  # noqa: PLC0415
         from multicast_harness._internal.engine.virtual.guest_kernel import GuestKernel, run  # noqa: PLC0415
         from multicast_harness._internal.plan.types.implementations import Made  # noqa: PLC0415
         from multicast_harness._internal.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415
+        from multicast_harness._internal.site.ovs_commands import VSCTL  # noqa: PLC0415
 
         kernel = self._found()
         clusters = (
@@ -136,11 +138,13 @@ class VirtualBackend:
         )
         memory_mb = memory.required_mb(sum(len(cluster.hosts) for cluster in clusters))
         # Programs get a dedicated kernel, because they could stall a shared kernel.
-        is_dedicated = bool(plan.programs) or memory_mb > memory.MEMORY_MB
+        # So do hosts with Open vSwitch, because a shared kernel lacks its datapath.
+        has_ovs = VSCTL in tool_users(plan)
+        is_dedicated = bool(plan.programs) or memory_mb > memory.MEMORY_MB or has_ovs
         if not is_dedicated and not _machines.get(kernel):
             self.prepare()
         if is_dedicated or not run(_machines[kernel], plan, options, emit):
-            with closing(GuestKernel(kernel, memory_mb=memory_mb)) as machine:
+            with closing(GuestKernel(kernel, memory_mb=memory_mb, has_ovs_datapath=has_ovs)) as machine:
                 run((machine,), plan, options, emit)
 
     def _found(self) -> Path:

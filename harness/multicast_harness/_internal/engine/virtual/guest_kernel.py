@@ -25,6 +25,7 @@ from typing import TypeVar
 import multicast_harness
 from multicast_harness._internal.analysis.observations.record import Reader
 from multicast_harness._internal.engine.common.base import Emit, Options
+from multicast_harness._internal.engine.common.guest import WITHOUT_OVS_DATAPATH
 from multicast_harness._internal.engine.virtual import memory
 from multicast_harness._internal.engine.virtual.cpu_affinity import pinned_to_one_cpu
 from multicast_harness._internal.engine.virtual.job import Job
@@ -49,10 +50,8 @@ _IN_VIRTUAL_TIME = (
     "time-travel=inf-cpu",
     "time-travel-start=0",  # otherwise the files that the kernel creates while it boots have the host's date
     "seccomp=auto",  # faster system calls than ptrace, where supported
-    # Hours of virtual time pass between labs. The kernel would spend them scanning a large conntrack table
-    # and maintaining its Open vSwitch datapath, which no lab uses.
+    # Hours of virtual time pass between labs. The kernel would spend them scanning a large conntrack table.
     "nf_conntrack.hashsize=512",
-    "initcall_blacklist=dp_init",
 )
 _LAST_LINES = 20
 _DISK_FULL_HINT = "free some disk space, or set TMPDIR to another folder"
@@ -62,13 +61,21 @@ class GuestKernel:
     """A running User Mode Linux kernel, which is killed when the process that created it exits.
 
     If the socket ``line`` is given, the socket becomes the kernel's serial line. The kernel then runs in real
-    time, is never suspended, and hosts the persistent lab that the ``wanted`` argument describes.
+    time, is never suspended, and hosts the persistent lab that the ``wanted`` argument describes. A kernel in
+    virtual time has the Open vSwitch datapath only if ``has_ovs_datapath`` is true.
     """
 
     def __init__(
-        self, kernel: Path, *, line: int | None = None, wanted: bytes = b"", memory_mb: int = memory.MEMORY_MB
+        self,
+        kernel: Path,
+        *,
+        line: int | None = None,
+        wanted: bytes = b"",
+        memory_mb: int = memory.MEMORY_MB,
+        has_ovs_datapath: bool = False,
     ) -> None:
         self._memory_mb = memory_mb
+        self._has_ovs_datapath = has_ovs_datapath
         with signals_blocked():
             self._start(kernel, line, wanted)
         atexit.register(self.close)
@@ -84,9 +91,10 @@ class GuestKernel:
             stderr=subprocess.DEVNULL,
             start_new_session=True,
         )
+        boot = command(kernel, self._folder, line, self._memory_mb, has_ovs_datapath=self._has_ovs_datapath)
         with self._console.open("wb") as console:
             self._process = subprocess.Popen(  # noqa: S603  a kernel that the user has built
-                ("/bin/sh", "-c", _GUARDED, "guarded", *command(kernel, self._folder, line, self._memory_mb)),
+                ("/bin/sh", "-c", _GUARDED, "guarded", *boot),
                 stdin=subprocess.PIPE,
                 stdout=console,
                 stderr=subprocess.STDOUT,
@@ -270,7 +278,12 @@ def run(machines: Sequence[GuestKernel], plan: Plan, options: Options, emit: Emi
 
 
 def command(
-    kernel: Path, folder: Path, line: int | None = None, memory_mb: int = memory.MEMORY_MB
+    kernel: Path,
+    folder: Path,
+    line: int | None = None,
+    memory_mb: int = memory.MEMORY_MB,
+    *,
+    has_ovs_datapath: bool = False,
 ) -> tuple[str, ...]:
     """Return the command that boots a kernel, either in virtual time or with a serial line.
 
@@ -281,6 +294,7 @@ def command(
     words = (
         *(f"mem={memory_mb}M", "root=/dev/root", "rootfstype=hostfs", "hostfs=/", "rw"),
         *(_IN_VIRTUAL_TIME if line is None else ("ssl=null", f"ssl0=fd:{line}")),
+        *((WITHOUT_OVS_DATAPATH,) if line is None and not has_ovs_datapath else ()),
         "random.trust_cpu=on",  # otherwise gathering entropy takes a second
         *("norandmaps", "quiet", "panic=-1", "con=null", "con0=null,fd:1"),
         *(f"init={sys.executable}", f"PYTHONPATH={package}", f"PATH={os.environ.get('PATH', os.defpath)}"),

@@ -184,9 +184,10 @@ class _TableBuilder:
         bridges, ports = {}, {}
         for name, bridge in self._ovs_bridges.items():
             settings = {**bridge.settings, "snooping": bool(bridge.snooping.is_on)}
-            bridges[name] = translate(settings, host_options.OVS_BRIDGE)
+            columns = translate(settings, host_options.OVS_BRIDGE)
             if name in self._host.meshed_bridges:
-                bridges[name] |= translate(settings, host_options.RSTP_BRIDGE)
+                columns |= translate(settings, host_options.RSTP_BRIDGE)
+            bridges[_bridge_name(name)] = columns
             for member in (name, *bridge.ports):
                 if member in self._links or member in self._ovs_bonds:
                     port = self._vswitch_port(bridge, member)
@@ -194,23 +195,28 @@ class _TableBuilder:
         return VswitchTable(bridges=bridges, ports=ports)
 
     def _vswitch_port(self, bridge: Bridge, name: str) -> VswitchPort:
-        options = bridge.port_options.get(name, {})
+        owner, options = _bridge_name(bridge.name), bridge.port_options.get(name, {})
         columns = translate(options, host_options.OVS_PORT)
         if stored := self._device.lags.get(name) or self._device.ports.get(name):
             columns |= _vlan_columns(stored)
         if _peer_name(name) in self._links:
             columns["other_config:rstp-enable"] = "false"  # An internal port never runs a spanning tree.
-            return VswitchPort(bridge=bridge.name, interfaces=(_peer_name(name),), columns=columns)
+            return VswitchPort(bridge=owner, interfaces=(_peer_name(name),), columns=columns)
         if name in self._ovs_bonds:
             columns |= _bond_columns(self._device.lags[name])
         if bridge.name in self._host.meshed_bridges:
             columns |= translate(options, host_options.RSTP_PORT)
-        return VswitchPort(bridge=bridge.name, interfaces=self._ovs_bonds.get(name, (name,)), columns=columns)
+        return VswitchPort(bridge=owner, interfaces=self._ovs_bonds.get(name, (name,)), columns=columns)
 
 
 def _peer_name(name: str) -> str:
     """Return the name of the bridge's end of the veth pair for an internal port."""
     return f"ovs-{zlib.crc32(name.encode()):08x}"
+
+
+def _bridge_name(name: str) -> str:
+    """Return the name of an Open vSwitch bridge in a replica. A veth may have its real name."""
+    return f"ovsbr-{zlib.crc32(name.encode()):08x}"
 
 
 def _vlan_columns(port: Port) -> Columns:

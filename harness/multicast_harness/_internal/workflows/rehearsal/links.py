@@ -48,7 +48,6 @@ class Link:
     addresses: tuple[str, ...] = ()
     untagged: int | None = None
     tagged: frozenset[int] = frozenset()
-    is_isolated: bool = False
 
     @property
     def vlans(self) -> dict[int, bool]:
@@ -204,10 +203,6 @@ class _Reconciler:
         current = self._old.links[name] if self._keeps_master(name) else Link()
         if options := _changes(current.port_options, link.port_options, OPTIONS[BRIDGE_PORT]):
             yield command("ip", "link", "set", name, "type", BRIDGE_PORT, *_words(options))
-        if link.is_isolated != current.is_isolated:
-            yield command(
-                "bridge", "link", "set", "dev", name, "isolated", "on" if link.is_isolated else "off"
-            )
         for group in link.groups:
             if group not in current.groups:
                 yield _group_command("add", name, link, *group)

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import os
 import re
 import socket
 import time
 from collections.abc import Sequence
 from functools import partial
 
+from multicast_harness._internal.engine.common.guest import is_guest_kernel
 from multicast_harness._internal.engine.netns.hosts.commands import (
     CommandResult,
     RunVsctl,
@@ -34,7 +34,6 @@ _MISSING_FEATURE = re.compile(
     re.IGNORECASE,
 )
 """Matches the messages with which the kernel and the tools can report a feature that the kernel lacks."""
-_VIRTUAL_KERNEL = re.compile(r"-mcast\d+")
 _LOOPBACK_UP = HostCommand(("ip", "link", "set", "lo", "up"))
 _LOST_WITH_LINK = ("address", "route", "neighbour", "neighbor", "nexthop")
 _READY_LIMIT_S = 3.0
@@ -42,8 +41,8 @@ _READY_LIMIT_S = 3.0
 _POLL_S = 0.01
 
 
-def check_tools(plan: Plan) -> None:
-    """Raise HostError, with the package to install, if a tool that the plan's hosts need is missing."""
+def tool_users(plan: Plan) -> dict[str, str]:
+    """Return each tool that the plan's hosts need, with a description of its first use."""
     users: dict[str, str] = {}
     for host in plan.hosts:
         for rule in host.firewall:
@@ -52,6 +51,12 @@ def check_tools(plan: Plan) -> None:
     for name, commands in (*hosts, *((action.target, action.commands) for action in plan.actions)):
         for command in commands:
             users.setdefault(command.argv[0], f"the commands of {name}")
+    return users
+
+
+def check_tools(plan: Plan) -> None:
+    """Raise HostError, with the package to install, if a tool that the plan's hosts need is missing."""
+    users = tool_users(plan)
     if VSCTL in users and (find_tool(VSCTL) is None or vswitchd.missing()):
         tool, package = vswitchd.missing() or (VSCTL, vswitchd.TOOLS["ovs-vswitchd"])
         raise HostError(
@@ -81,7 +86,7 @@ def apply_commands(subject: str, commands: Sequence[HostCommand], run_vsctl: Run
             continue
         message = " / ".join(line.strip() for line in result.error.splitlines() if line.strip())
         fix = "correct the command"
-        if _MISSING_FEATURE.search(message) and not _VIRTUAL_KERNEL.search(os.uname().release):
+        if _MISSING_FEATURE.search(message) and not is_guest_kernel():
             fix += ", or use --backend virtual if this host's kernel lacks the feature (see mcast doctor)"
         place = f"{command.line}: " if command.line else ""
         raise RuleRejectedError(f"{place}{subject}: {command} failed: {message}; fix: {fix}")

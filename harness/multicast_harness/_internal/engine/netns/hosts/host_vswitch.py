@@ -1,8 +1,8 @@
 """Run the ``ovs-vsctl`` commands of a Linux host against private daemons in the host's namespace.
 
-The daemons use the userspace datapath (see ``vswitchd``), which needs neither a kernel module nor privileges.
-It copies frames from packet sockets, so the kernel still receives the frames of each port. The kernel
-datapath would consume them, and this module therefore stops the host's own stack from using a port.
+In a guest kernel, the daemons use the kernel's datapath, which needs a fraction of the CPU time. Elsewhere
+they use the userspace datapath (see ``vswitchd``), which needs neither a kernel module nor privileges. That
+datapath only copies frames from packet sockets, so this module stops the host's own stack from using a port.
 """
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ import socket
 from contextlib import suppress
 from pathlib import Path
 
+from multicast_harness._internal.engine.common.guest import guest_has_ovs_datapath
 from multicast_harness._internal.engine.netns.hosts.commands import CommandResult, run_program
 from multicast_harness._internal.engine.netns.linux.offload import compute_checksums
 from multicast_harness._internal.engine.netns.switches.vswitchd import Daemons
@@ -43,13 +44,14 @@ class HostVswitch:
 
     def __init__(self, host: str, namespace: int) -> None:
         self.daemons = Daemons(f"Open vSwitch of {host}", namespace)
+        self._uses_kernel = guest_has_ovs_datapath()
         self._replaced: dict[tuple[int, str], dict[Path, str]] = {}
         """The earlier kernel settings of each port, by its index and name."""
 
     def start(self) -> None:
         """Start the daemons without any bridge. Raises HostError or LabError."""
         self.daemons.launch_database()
-        self.daemons.launch_without_bridges(_GLOBAL_SETTINGS)
+        self.daemons.launch_without_bridges(_GLOBAL_SETTINGS, uses_kernel=self._uses_kernel)
 
     def run(self, command: LinuxCommand) -> CommandResult:
         """Run an ``ovs-vsctl`` command, and wait until the daemon has applied it."""
@@ -58,8 +60,9 @@ class HostVswitch:
             check_vsctl(arguments)  # A stored plan has not passed the checks of a scenario.
         except ValueError as error:
             return CommandResult(error=str(error))
+        datapath = "system" if self._uses_kernel else "dummy"
         for bridge in created_bridges(arguments):
-            arguments += (SEPARATOR, "set", "Bridge", bridge, "datapath_type=dummy")
+            arguments += (SEPARATOR, "set", "Bridge", bridge, f"datapath_type={datapath}")
         options = (f"--db={self.daemons.database_address}", "--no-syslog", "-vsyslog:off", SEPARATOR)
         result = run_program(LinuxCommand((VSCTL, *options, *arguments)))
         if result.error:
@@ -74,11 +77,9 @@ class HostVswitch:
         """Detach new ports from the host's stack, and restore the settings of former ports."""
         existing = socket.if_nameindex()
         self._replaced = {key: values for key, values in self._replaced.items() if key in existing}
-        bridges = self.daemons.bridge_names()
         for key in existing:
             name = key[1]
-            # The local port of a bridge is not a kernel interface, even if one has the same name.
-            is_port = name in ports and name not in bridges
+            is_port = name in ports
             if is_port and key not in self._replaced:
                 self._replaced[key] = _replace_sysctls(name)
             elif not is_port:

@@ -133,9 +133,12 @@ class Daemons:
             "ovsdb-server", f"{here}/conf.db", f"--remote=punix:{here}/db.sock", f"--unixctl={here}/db.ctl"
         )
 
-    def launch_without_bridges(self, other_config: Mapping[str, str]) -> None:
-        """Start ovs-vswitchd with some global settings. Its files remain, so that ovs-vsctl can connect."""
-        self._launch_vswitchd()
+    def launch_without_bridges(self, other_config: Mapping[str, str], *, uses_kernel: bool) -> None:
+        """Start ovs-vswitchd with some global settings. Its files remain, so that ovs-vsctl can connect.
+
+        With ``uses_kernel``, the daemon has the kernel's datapath instead of the dummy datapath.
+        """
+        self._launch_vswitchd(uses_kernel=uses_kernel)
         self._transact(_insert(_DATABASE, "root", {"other_config": _map(other_config)}))
         self._await_configured()
 
@@ -143,10 +146,6 @@ class Daemons:
     def database_address(self) -> str:
         """The address at which a client connects to ovsdb-server."""
         return f"unix:{self._folder}/db.sock"
-
-    def bridge_names(self) -> set[str]:
-        """Return the names of all bridges. Raises LabError."""
-        return {row["name"] for row in self._select("Bridge", "name")}
 
     def interface_errors(self) -> dict[str, str]:
         """Return the error message of each interface, which is empty if it works. Raises LabError."""
@@ -170,9 +169,9 @@ class Daemons:
         """The process IDs of the daemons."""
         return tuple(process.pid for process in self._daemons)
 
-    def _launch_vswitchd(self) -> None:
+    def _launch_vswitchd(self, *, uses_kernel: bool = False) -> None:
         self._database = self._connect("db.sock", "ovsdb-server")
-        datapath = ("--enable-dummy", "--disable-system")
+        datapath = () if uses_kernel else ("--enable-dummy", "--disable-system")
         self._launch("ovs-vswitchd", self.database_address, f"--unixctl={self._folder}/vs.ctl", *datapath)
 
     def _launch(self, program: str, *arguments: str) -> None:

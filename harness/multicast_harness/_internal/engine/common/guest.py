@@ -1,0 +1,23 @@
+"""Determine whether a lab runs in a kernel of the ``virtual`` backend, and which features that kernel has."""
+
+from __future__ import annotations
+
+import os
+import re
+from pathlib import Path
+
+WITHOUT_OVS_DATAPATH = "initcall_blacklist=dp_init"
+"""The boot parameter that disables the Open vSwitch datapath, whose timers would run between labs."""
+_GUEST_RELEASE = re.compile(r"-mcast\d+")
+
+
+def is_guest_kernel() -> bool:
+    """Return whether this process runs in a kernel that ``mcast kernel build`` has built."""
+    return _GUEST_RELEASE.search(os.uname().release) is not None
+
+
+def guest_has_ovs_datapath() -> bool:
+    """Return whether this process runs in a guest kernel whose Open vSwitch datapath is enabled."""
+    if not is_guest_kernel():
+        return False
+    return WITHOUT_OVS_DATAPATH not in Path("/proc/cmdline").read_text(errors="replace").split()
