@@ -6,7 +6,7 @@ from collections import Counter
 import pytest
 
 from benchmarks.accuracy.rollout_cases.model import Files
-from benchmarks.agreement.command_agreement import main
+from benchmarks.agreement.command_agreement import main, run_case
 from benchmarks.agreement.command_agreement_cases.commands import CHECK, LAB, PREDICTION, Statement
 from benchmarks.agreement.command_agreement_cases.files import LAYOUTS, NAMES
 from benchmarks.agreement.command_agreement_cases.generator import general_changes, generate
@@ -82,3 +82,14 @@ def test_resumed_run_skips_the_recorded_seeds(tmp_path):
     records = [Record.from_json(line) for line in results.read_text().splitlines()]
     assert [each.seed for each in records] == [3, 4]
     assert set(records[0].statements) == {CHECK, PREDICTION}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(20))
+def test_predictions_agree_with_each_other_and_with_the_generator(seed, tmp_path):
+    result = run_case(seed, tmp_path, lab=False)
+
+    assert not result.has_error, result
+    assert not result.is_contradiction, result
+    assert result.wrong_commands(Health.HEALTHY) == []
+    assert result.wrong_commands(Health.NOT_HEALTHY) == []
