@@ -19,8 +19,9 @@ from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.health.measurement import RunHealth, measure_health
 from multicast_harness._internal.workflows.rehearsal.lab_daemon import describe_failed_start, has_hidden_split
+from multicast_harness._internal.workflows.rehearsal.network import uses_multicast
 from multicast_harness._internal.workflows.rehearsal.scenario import RehearsalScenario
-from multicast_harness._internal.workflows.rehearsal.schedule import Slot
+from multicast_harness._internal.workflows.rehearsal.schedule import Slot, new_ring_s
 from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment, NeedResult
 from multicast_harness._internal.workflows.rollout.needs.catalogue import QUORUM, QUORUM_DEVICE
 from multicast_harness._internal.workflows.rollout.needs.delivery import Health
@@ -47,7 +48,7 @@ class StepResult:
     during: tuple[str, ...] = ()
     harm: str = ""
     cause: str = ""
-    """The reason for the harm, as far as the model knows it."""
+    """The reason for the harm or the deadline, as far as the model knows it."""
     remarks: tuple[str, ...] = ()
     stall_s: float | None = None
     resolution_s: float = 0.0
@@ -75,6 +76,11 @@ def predict(slots: Sequence[Slot], assessments: Sequence[Assessment]) -> list[St
             if result.health is Health.BROKEN is not after.needs[name].health
         )
         fenced = after.membership.fenced if harm else ()
+        deadline_s = None
+        if slot.is_cut_short and not harm:
+            lasting = Assessment(replace(transition.after, lasts_s=None))
+            if after.membership.quorate - lasting.membership.quorate:
+                deadline_s, cause = transition.step.hold_s, lasting.cause
         results.append(
             StepResult(
                 slot=slot,
@@ -84,6 +90,7 @@ def predict(slots: Sequence[Slot], assessments: Sequence[Assessment]) -> list[St
                 cause=cause,
                 remarks=transition.remarks,
                 fenced=fenced,
+                deadline_s=deadline_s,
             )
         )
     return results
@@ -130,9 +137,6 @@ class Observer:
         for pause in self._availability.pauses_between(since_s, slot.end_s):
             if pause.node in steady or (pause.node in running and pause.until_s > slot.check_s):
                 stalls.setdefault(pause.node, []).append((pause.from_s, pause.until_s))
-        longest_s = 0.0
-        for node in stalls.keys() - self._excused:
-            longest_s = max(longest_s, *(until_s - from_s for from_s, until_s in stalls[node]))
         health = self._measure(slot)
         problem = self._lasting_problem(slot, health, outside, stalls)
         result = replace(
@@ -140,7 +144,7 @@ class Observer:
             needs=dict(self._needs(predicted, problem)),
             during=self._interrupted(predicted),
             remarks=tuple(self._remarks(slot)),
-            stall_s=longest_s,
+            stall_s=_longest_s(stalls, stalls.keys() - self._excused),
             resolution_s=self._availability.regular_s,
             inquorate={node: periods for node, periods in inquorate.items() if periods},
             stalls=stalls,
@@ -151,11 +155,12 @@ class Observer:
         self._was_split &= self._is_split(slot, transition.after.running)
         if harm:
             cause = describe_failed_start(self._history, slot.at_s, slot.end_s) or predicted.cause
-            return replace(result, harm=str(Harm(harm, cause)))
+            return replace(result, harm=str(Harm(harm, cause)), deadline_s=None)
         if has_hidden_split(transition.after):
             return replace(result, needs={**result.needs, QUORUM: predicted.needs[QUORUM]})
-        if slot.is_cut_short and predicted.harm:  # The cluster survives this state only for a while.
-            return replace(result, harm="", deadline_s=transition.step.hold_s)
+        # A run shows one timing of the queries and reports, whereas the prediction covers the worst timing.
+        if uses_multicast(transition.after) and _has_broken_link(predicted):
+            return result
         return replace(result, harm="")
 
     def _lasting_problem(
@@ -208,32 +213,43 @@ class Observer:
         return replace(result, fencing=max(decided, key=severity, default=None), fenced=tuple(fenced))
 
     def _harm(self, result: StepResult, outside: Sequence[str]) -> str:
-        slot = result.slot
-        lost = [node for node in outside if node not in self._excused]
-        briefly = [
-            node for node in result.inquorate if node not in self._excused and not slot.is_final_restart
-        ]
-        running = [node for node in slot.transition.after.running if node not in self._excused]
-        stalled = [node for node in self._still_stalled(slot, result.stalls) if node in running]
-        fate = f"; {join_names(result.fenced)} {_verb(result.fenced)} fenced" if result.fenced else ""
-        if lost:
-            return f"{join_names(lost)} {_verb(lost)} without quorum after the step{fate}"
-        if briefly:
-            length_s = max(until_s - from_s for node in briefly for from_s, until_s in result.inquorate[node])
-            return f"{join_names(briefly)} {_verb(briefly)} without quorum for {length_s:.0f} s{fate}"
-        restarting = slot.transition.step.devices(Action.RESTART)
-        if running and not slot.is_final_restart and set(restarting).issuperset(running):
-            return f"all nodes are without quorum while they restart{fate}"
-        if self._is_split(slot, running) and not self._was_split:
-            return f"the cluster splits into parts that all have quorum{fate}"
-        if stalled:
-            return (
-                f"messages to {join_names(stalled)} are still stalled after {slot.check_s - slot.at_s} "
-                f"s{fate}"
-            )
+        """Describe how a step has made the cluster worse, or return an empty string."""
+        effect = self._lost_quorum(result, outside) or self._lost_messages(result)
+        if effect and result.fenced:
+            return f"{effect}; {join_names(result.fenced)} {_verb(result.fenced)} fenced"
         fencing = result.fencing
-        harmless = {FencingState.SAFE, FencingState.UNDECIDED}
-        return "" if fencing is None or fencing.state in harmless else fencing.text
+        if effect or fencing is None or fencing.state in {FencingState.SAFE, FencingState.UNDECIDED}:
+            return effect
+        return fencing.text
+
+    def _lost_quorum(self, result: StepResult, outside: Sequence[str]) -> str:
+        slot = result.slot
+        if lost := [node for node in outside if node not in self._excused]:
+            return f"{join_names(lost)} {_verb(lost)} without quorum after the step"
+        running = [node for node in slot.transition.after.running if node not in self._excused]
+        # A small cluster has no quorum while one node restarts.
+        if not slot.is_final_restart:
+            if briefly := [node for node in result.inquorate if node not in self._excused]:
+                length_s = _longest_s(result.inquorate, briefly)
+                return f"{join_names(briefly)} {_verb(briefly)} without quorum for {length_s:.0f} s"
+            if running and set(slot.transition.step.devices(Action.RESTART)).issuperset(running):
+                return "all nodes are without quorum while they restart"
+        if self._is_split(slot, running) and not self._was_split:
+            return "the cluster splits into parts that all have quorum"
+        return ""
+
+    def _lost_messages(self, result: StepResult) -> str:
+        slot = result.slot
+        if stalled := [
+            node for node in self._still_stalled(slot, result.stalls) if node not in self._excused
+        ]:
+            return f"messages to {join_names(stalled)} are still stalled after {slot.check_s - slot.at_s} s"
+        # A ring that loses multicast gives up after a number of token rotations. That takes a minute under the
+        # light load of a rehearsal, but only seconds in a busy cluster.
+        state = slot.transition.after
+        if uses_multicast(state) and (result.stall_s or 0.0) > new_ring_s(state) + result.resolution_s:
+            return f"messages stall for {result.stall_s:.0f} s, which splits a busy cluster"
+        return ""
 
     def _remarks(self, slot: Slot) -> Iterator[str]:
         rejections = (
@@ -308,6 +324,20 @@ class Observer:
             if self._failed_probe(name, slot.at_s) and not self._failed_probe(name, slot.check_s)
         ]
         return (*(name for name in predicted.during if name not in probed and name != QUORUM), *failing)
+
+
+def _longest_s(periods: Mapping[str, Sequence[_Period]], nodes: Iterable[str]) -> float:
+    """Return the length of the longest period of any of some nodes, or 0."""
+    longest_s = 0.0
+    for node in nodes:
+        for from_s, until_s in periods[node]:
+            longest_s = max(longest_s, until_s - from_s)
+    return longest_s
+
+
+def _has_broken_link(result: StepResult) -> bool:
+    link = result.needs.get("link0")
+    return link is not None and link.health is Health.BROKEN
 
 
 def _verb(nodes: Sequence[str]) -> str:

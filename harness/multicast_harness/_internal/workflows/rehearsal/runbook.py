@@ -339,7 +339,7 @@ class Rehearsal:
         for step in runbook.steps:
             if (deadline_s := step.result.deadline_s) is not None:
                 verdict += f"; step {step.number + 1} must follow step {step.number} within {deadline_s:g} s"
-        return verdict
+        return verdict + self.end_state.condition
 
     @property
     def caveat(self) -> str:

@@ -16,7 +16,7 @@ from multicast_harness._internal.site.cluster import ClusterConfig, Transport
 from multicast_harness._internal.site.linux_commands import LinuxCommand, command
 from multicast_harness._internal.workflows.rehearsal.host_links import host_table
 from multicast_harness._internal.workflows.rehearsal.links import LinkTable, reconcile
-from multicast_harness._internal.workflows.rehearsal.network import LinkName, RehearsalNetwork
+from multicast_harness._internal.workflows.rehearsal.network import LinkName, RehearsalNetwork, uses_multicast
 from multicast_harness._internal.workflows.rehearsal.probes import Probes
 from multicast_harness._internal.workflows.rehearsal.schedule import (
     FIREWALL_ACTIONS,
@@ -83,7 +83,9 @@ class RehearsalScenario:
         """The scenario, which expects quorum after each step and all needs at the end."""
         start = self.slots[0].transition.after
         network = self._initial_network(start)
-        timeline = BlockList(OneLine(at="0s", power_off=name) for name in self._network.switches_off(start))
+        timeline: list[Section] = [
+            OneLine(at="0s", power_off=name) for name in self._network.switches_off(start)
+        ]
         timeline += (OneLine(at="0s", stop_corosync=node) for node in self.nodes if node not in start.running)
         for number, slot in enumerate(self.slots[1:], 1):
             timeline += self._steps(number, slot)
@@ -97,7 +99,7 @@ class RehearsalScenario:
             "duration": duration(self.slots[-1].end_s + 1),
             "network": network,
             "traffic": {CLUSTER: self._cluster(), **self.probes.traffic()},
-            "timeline": timeline,
+            "timeline": BlockList(timeline),
             "expect": BlockList(self._expectations()),
             "linux_states": self._blocks,
         }
@@ -113,14 +115,16 @@ class RehearsalScenario:
             # A veth passes a segmentation offload packet of any size, which would hide a smaller MTU.
             setup += (command("ip", "link", "set", card, "gso_max_segs", 1) for card in node["nics"])
             blocks = self._change(name, start, "start", setup)
-            node["linux"] = OneLine(managed=False, state=blocks)
+            node["linux"] = OneLine(managed=False, state=list(blocks))
             if name in self.nodes:
                 self._blocks[blocks[0]]["files"] = {"/etc/hostname": f"{name}\n"}
         return network
 
     def _cluster(self) -> Section:
         states = [slot.transition.after for slot in self.slots]
-        messages = "1/s" if len(self.nodes) <= SMALL_CLUSTER else "0.5/s"
+        # Each message causes 30 token rotations, which determine the cost of a large or long rehearsal.
+        is_expensive = len(self.nodes) > SMALL_CLUSTER or any(map(uses_multicast, states))
+        messages = "0.5/s" if is_expensive else "1/s"
         section: Section = {
             "corosync": self.nodes,
             "tool": "system",

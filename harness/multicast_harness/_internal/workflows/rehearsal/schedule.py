@@ -81,10 +81,16 @@ def schedule(
         elif expiry_s:
             settled, has_new_joins = _group_members(after), False
         slots.append(slot)
-    if ends_with_restarts:
+    if ends_with_restarts and not _has_link_outage(slots[-1].transition.after):
         for transition in _final_restarts(start, transitions):
             slots.append(replace(_next_slot(slots[-1], transition, 0.0), is_final_restart=True))
     return slots
+
+
+def _has_link_outage(state: SiteState) -> bool:
+    """Return whether a state fails regardless of the lab's result, so that restarts would show nothing."""
+    needs = Assessment(state).needs
+    return any(need.is_outage for name, need in needs.items() if name.startswith("link"))
 
 
 def _start_s(start: SiteState, timers: MulticastTimers) -> int:
@@ -101,7 +107,7 @@ def _next_slot(previous: Slot, transition: Transition, expiry_s: float) -> Slot:
     phases = tuple(list_phases(transition))
     length_s = _settling_s(transition, phases)
     if expiry_s:
-        length_s = max(length_s, _new_ring_s(transition.after)) + expiry_s
+        length_s = max(length_s, new_ring_s(transition.after)) + expiry_s
     length_s = max(length_s, transition.step.hold_s - PROBE_S)
     at_s = previous.end_s
     return Slot(transition=transition, at_s=at_s, check_s=at_s + math.ceil(length_s), phases=phases)
@@ -165,13 +171,13 @@ def _settling_s(transition: Transition, phases: Sequence[Phase]) -> float:
         settling_s += _PACEMAKER_S
     if phases or step.devices(Action.POWER_OFF):
         outage_s = max((phase.until_s + negotiation_s(phase, after) for phase in phases), default=0.0)
-        settling_s = max(settling_s, _new_ring_s(transition.before), _new_ring_s(after)) + outage_s
+        settling_s = max(settling_s, new_ring_s(transition.before), new_ring_s(after)) + outage_s
     if not Assessment(transition.before).membership.is_whole:  # The partitions may need to merge.
-        settling_s += _new_ring_s(after) + _DEVICE_S * _has_device(after)
+        settling_s += new_ring_s(after) + _DEVICE_S * _has_device(after)
     return settling_s
 
 
-def _new_ring_s(state: SiteState) -> float:
+def new_ring_s(state: SiteState) -> float:
     """Return the time within which the nodes form a new ring after a failure."""
     consensus_s = max((config.consensus_s for config in state.running.values()), default=0.0)
     return _token_s(state) + consensus_s + _MARGIN_S
