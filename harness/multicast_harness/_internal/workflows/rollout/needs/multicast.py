@@ -80,6 +80,7 @@ class Multicast:
     def __init__(self, state: SiteState) -> None:
         self._state = state
         self._results: dict[tuple[_Subnet, Address], _SubnetResult] = {}
+        self._earlier: Multicast | None = None
 
     def outcome(self, connection: Connection) -> Outcome:
         """Return the effect of snooping on a multicast connection whose path works."""
@@ -89,7 +90,7 @@ class Multicast:
             return outcome
 
         # While a querier restarts, the memberships from its last query are still valid.
-        earlier = Multicast(state.previous)
+        earlier = self._earlier = self._earlier or Multicast(state.previous)
         result = earlier._result(connection)
         if result is None or earlier._lasting_outcome(connection)[0].health is not Health.HEALTHY:
             return outcome
