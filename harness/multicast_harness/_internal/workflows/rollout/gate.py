@@ -234,7 +234,7 @@ class ChangeCheck:
         ]
         needs = None
         if self.needs is not None:
-            needs = self.needs.with_multicast(self._multicast_comparison(comparisons))
+            needs = self.needs.comparison
             lines = [change for pair in self._hosts if pair.new.device.cluster for change in pair.changes]
             findings = list(DeliberateMoves(self.needs, lines).revise(findings))
             findings += list(self.needs.uncertain_needs(findings))
@@ -282,11 +282,6 @@ class ChangeCheck:
             losses=losses,
             cluster=cluster if cluster is not None and (cluster.worse or cluster.remarks) else None,
         )
-
-    def _multicast_comparison(self, comparisons: Sequence[Comparison]) -> Comparison | None:
-        """Return the simulation of the cluster's own multicast, if there is one."""
-        own = (found for found in comparisons if found.network.is_cluster and found.network.link is None)
-        return next((found for found in own if found.network.is_ipv6 == self._is_ipv6_cluster), None)
 
     def _check_cluster(self, campaign: Batch) -> ClusterComparison | None:
         """Simulate corosync before and after the change, and find the lines that cause a regression."""
@@ -424,7 +419,9 @@ class ChangeCheck:
             self._planned,
             link_ports=ports,
             link_vlans={other.cluster_vlan for other in self._other_links.values()},
+            # The simulation shows whether the cluster's health relies on the unknown switch not snooping.
             includes_unchanged=self._options.require_healthy
+            and not self._switches
             and self.needs is not None
             and self.needs.uses_multicast,
         )

@@ -11,10 +11,9 @@ from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.rollout.cluster_versions import NoClusterError
-from multicast_harness._internal.workflows.rollout.comparison import Comparison
 from multicast_harness._internal.workflows.rollout.line_diff import Unverified
 from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment, NeedResult
-from multicast_harness._internal.workflows.rollout.needs.catalogue import QUORUM, list_needs
+from multicast_harness._internal.workflows.rollout.needs.catalogue import list_needs
 from multicast_harness._internal.workflows.rollout.needs.delivery import Health
 from multicast_harness._internal.workflows.rollout.needs.flows import NamedFlow
 from multicast_harness._internal.workflows.rollout.needs.state import cluster_nodes
@@ -36,7 +35,7 @@ _REHEARSE = "run mcast rehearse for a procedure"
 class NeedOptions:
     """The user's additions to the needs, and the needs to leave out.
 
-    With ``require_healthy``, the cluster's multicast is simulated even if the change does not affect it.
+    With ``require_healthy``, the result also depends on the parts of the site that do not change.
     Without ``checks_order``, the caller checks the order of the steps, and the loss while they are applied.
     Without ``simulates_networks``, the caller also finds the lasting loss of multicast.
     """
@@ -120,8 +119,7 @@ class NeedsCheck:
 
     def __init__(self, versions: Versions, source: str) -> None:
         self._versions, self.source = versions, source
-        setting = replace(versions.states[0].setting, simulates_snooping=False)
-        self.old, self.new = (replace(state, setting=setting) for state in versions.states[:2])
+        self.old, self.new = versions.states[:2]
         self.before, self.after = Assessment(self.old), Assessment(self.new)
         self._old_config, self._new_config = self.old.config, self.new.config
         known = {need.name for state in (self.old, self.new) for need in list_needs(state)}
@@ -132,7 +130,7 @@ class NeedsCheck:
 
     @cached_property
     def comparison(self) -> NeedsComparison:
-        """The needs without the effects of snooping."""
+        """The needs before and after the change."""
         before, after = self.before.needs, self.after.needs
         changes = (NeedChange(before=before.get(name), after=after.get(name)) for name in {**after, **before})
         return NeedsComparison(
@@ -154,29 +152,6 @@ class NeedsCheck:
             change.is_certain for change in self.comparison.changes if change.latest.name.startswith("link")
         )
         return is_unicast and is_certain and self._old_config.nodes != self._new_config.nodes
-
-    def with_multicast(self, simulated: Comparison | None) -> NeedsComparison:
-        """Add the lasting multicast loss that the simulation of a multicast cluster's network shows."""
-        if simulated is None:
-            return self.comparison
-        first = simulated.differences[0]
-        sides = zip((self._old_config, self._new_config), (first.today, first.planned), strict=True)
-        reasons = []
-        for config, result in sides:
-            losses = [
-                (pair, loss) for pair, loss in result.losses.items() if loss.breaks_cluster(config.token_s)
-            ]
-            text = "".join(f"multicast from {pair[0]} to {pair[1]} is lost" for pair, _ in losses[:1])
-            reasons.append(text if config.transport.needs_multicast else "")
-        changes = []
-        for change in self.comparison.changes:
-            is_affected = change.latest.name in {QUORUM, "link0"}
-            before, after = (
-                _with_loss(side, text * is_affected)
-                for side, text in zip((change.before, change.after), reasons, strict=True)
-            )
-            changes.append(NeedChange(before=before, after=after))
-        return replace(self.comparison, changes=tuple(changes))
 
     def uncertain_needs(self, findings: Iterable[object]) -> Iterator[Unverified]:
         """Yield the needs that may have become worse, unless the responsible line is among the findings."""
@@ -215,9 +190,10 @@ class NeedsCheck:
         """A safe order if there is one. The order is empty unless the cluster is whole before and after."""
         if not (self.before.membership.is_whole and self.comparison.keeps_quorum):
             return Order()
-        return OrderSearch(StepParser(self.old, self.new), Goal.of(self.new), weighs_needs=False).run(
-            self.old
-        )
+        # Snooping is too slow to simulate for every order, and the transition covers the loss that it causes.
+        setting = replace(self.old.setting, simulates_snooping=False)
+        old, new = (replace(state, setting=setting) for state in (self.old, self.new))
+        return OrderSearch(StepParser(old, new), Goal.of(new), weighs_needs=False).run(old)
 
     def _unsafe_order(self, order: Order) -> Unverified:
         last, file = order.transitions[-1].step, self.source
@@ -253,9 +229,3 @@ def check_needs(old: Site, new: Site, fencing: str | None, options: NeedOptions)
         return None
     sources = (found.ledger.source for site in (new, old) for found in site.devices if found.device.cluster)
     return NeedsCheck(versions, next(sources))
-
-
-def _with_loss(result: NeedResult | None, reason: str) -> NeedResult | None:
-    if result is None or not reason or result.health is Health.BROKEN:
-        return result
-    return replace(result, health=Health.BROKEN, reason=reason, is_redundant=False, is_guess=False)

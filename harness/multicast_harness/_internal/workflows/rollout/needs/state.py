@@ -51,7 +51,7 @@ class Setting:
     ceph_nodes: Mapping[str, frozenset[str]] = field(default_factory=dict)
     ignored: frozenset[str] = frozenset()
     simulates_snooping: bool = True
-    """Whether the needs include the effects of snooping. The change check simulates them separately."""
+    """Whether the needs include the effects of snooping. The change check omits them in its orders."""
 
 
 @dataclass(frozen=True, eq=False, kw_only=True)
