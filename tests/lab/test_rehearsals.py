@@ -32,3 +32,23 @@ def test_safe_step_and_its_rollback_are_rehearsed(tmp_path):
     assert step["rollback"]["steps"][-1] == "revert elm"
     assert (step["rollback"]["is_safe"], step["rollback"]["is_rehearsed"]) == (True, True)
     assert [restart["is_final_restart"] for restart in restarts] == [True] * 3
+
+
+def write_cluster(folder, totem):
+    nodes = "".join(f"node {{\nname: n{n}\nnodeid: {n}\nring0_addr: 10.0.0.{n}\n}}\n" for n in (1, 2, 3))
+    folder.mkdir()
+    (folder / "corosync.conf").write_text(
+        f"totem {{\nversion: 2\ncluster_name: c\n{totem}}}\nnodelist {{\n{nodes}}}\n"
+        "quorum {\nprovider: corosync_votequorum\n}\n"
+    )
+    return folder
+
+
+def test_corosync_2_runs_on_the_installed_version_and_a_new_cipher_separates_a_node(tmp_path):
+    totem = "transport: udpu\nsecauth: on\n"
+    old = write_cluster(tmp_path / "old", totem)
+    new = write_cluster(tmp_path / "new", f"{totem}crypto_cipher: aes128\n")
+
+    result = rehearse(old, new, step=["apply corosync.conf", "restart corosync on n1"], fencing="none")
+
+    assert (result.runbook.trial.is_rehearsed, result.runbook.trial.harmful_step) == (True, 2)
