@@ -244,8 +244,8 @@ class Observer:
             node for node in self._still_stalled(slot, result.stalls) if node not in self._excused
         ]:
             return f"messages to {join_names(stalled)} are still stalled after {slot.check_s - slot.at_s} s"
-        # A ring that loses multicast gives up after a number of token rotations. That takes a minute under the
-        # light load of a rehearsal, but only seconds in a busy cluster.
+        # A ring that loses multicast gives up after a number of token rotations. That takes minutes under
+        # the light load of a rehearsal, but only seconds in a busy cluster.
         state = slot.transition.after
         if uses_multicast(state) and (result.stall_s or 0.0) > new_ring_s(state) + result.resolution_s:
             return f"messages stall for {result.stall_s:.0f} s, which splits a busy cluster"
