@@ -5,12 +5,17 @@ from pathlib import Path
 
 import pytest
 from multicast_harness import rehearse
-from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.errors import ExitCode, HostRefusedError
+from multicast_harness._internal.workflows.rehearsal.rehearser import Rehearser
+from multicast_harness._internal.workflows.replica.scenario_runs import ScenarioRuns
+from multicast_harness._internal.workflows.rollout.needs.delivery import Outcome
+from multicast_harness._internal.workflows.rollout.needs.multicast import Multicast
+
+from tests.unit.workflows.rehearsal.test_multicast_prediction import with_querier
 
 pytestmark = [
     pytest.mark.lab,
     pytest.mark.usefixtures("kernel"),
-    pytest.mark.xdist_group("rehearsals"),
     pytest.mark.skipif(
         not shutil.which("corosync", path="/usr/sbin"),
         reason="corosync is not installed; fix: sudo .ci/install corosync",
@@ -32,6 +37,27 @@ def test_safe_step_and_its_rollback_are_rehearsed(tmp_path):
     assert step["rollback"]["steps"][-1] == "revert elm"
     assert (step["rollback"]["is_safe"], step["rollback"]["is_rehearsed"]) == (True, True)
     assert [restart["is_final_restart"] for restart in restarts] == [True] * 3
+
+
+def test_lab_finds_a_slow_fault_that_the_needs_miss(tmp_path, monkeypatch):
+    monkeypatch.setattr(Multicast, "outcome", lambda *_: Outcome())
+    old, new = with_querier("ash").write(tmp_path / "old"), with_querier("fir").write(tmp_path / "new")
+    monkeypatch.setattr(Rehearser, "_alternatives", lambda *_, **__: ())
+
+    result = rehearse(old, new, step=["apply ash", "apply fir"], fencing="none")
+
+    assert (result.runbook.trial.is_rehearsed, result.runbook.trial.harmful_step) == (True, 1)
+
+
+def test_prediction_decides_if_the_host_cannot_build_the_replica(monkeypatch):
+    def refuse(*_):
+        raise HostRefusedError("the kernel lacks the bonding driver", "use another kernel")
+
+    monkeypatch.setattr(ScenarioRuns, "submit", refuse)
+
+    unsafe, safe = (rehearse(RUNNING, step=[f"restart {device}"]) for device in ("elm", "hv1"))
+
+    assert (unsafe.exit_code, safe.exit_code) == (ExitCode.FAILED, ExitCode.UNVERIFIED)
 
 
 def write_cluster(folder, totem):

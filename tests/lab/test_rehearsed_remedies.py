@@ -11,7 +11,6 @@ pytestmark = [
     pytest.mark.lab,
     pytest.mark.slow,
     pytest.mark.usefixtures("kernel"),
-    pytest.mark.xdist_group("rehearsals"),
     pytest.mark.skipif(
         not shutil.which("corosync", path="/usr/sbin"),
         reason="corosync is not installed; fix: sudo .ci/install corosync",

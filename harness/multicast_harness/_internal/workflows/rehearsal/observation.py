@@ -17,7 +17,7 @@ from multicast_harness._internal.analysis.verdicts.redundancy import (
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.text import join_names
-from multicast_harness._internal.workflows.health.measurement import RunHealth, measure_health
+from multicast_harness._internal.workflows.health.measurement import measure_health
 from multicast_harness._internal.workflows.rehearsal.lab_daemon import describe_failed_start, has_hidden_split
 from multicast_harness._internal.workflows.rehearsal.network import uses_multicast
 from multicast_harness._internal.workflows.rehearsal.scenario import RehearsalScenario
@@ -109,19 +109,19 @@ class Observer:
         self._availability = Availability(history, self._cluster)
         self._quorate = {node: self._availability.quorate(node) for node in self._cluster.hosts}
         start = scenario.slots[0]
-        health = self._measure(start)
-        self._excused = {node for node in start.transition.after.running if not health.is_working(node)}
-        self._was_split = self._is_split(start, start.transition.after.running.keys() - self._excused)
+        self._excused = start.transition.after.running.keys() - self._working(start)
 
     def results(self, predictions: Sequence[StepResult]) -> Iterator[StepResult]:
         """Yield the result of each slot, in order."""
         return map(self._observe, predictions)
 
-    def _measure(self, slot: Slot) -> RunHealth:
-        """Return the health of the cluster just before a step is checked."""
+    def _working(self, slot: Slot) -> set[str]:
+        """Return the nodes that work just before a step is checked. No node works during a split brain."""
         since_s = max(slot.at_s, slot.check_s - self._availability.regular_s - _RECOVERY_S)
         names = {node: node for node in self._cluster.hosts}
-        return measure_health(self._history, self._cluster, (since_s, slot.check_s), names)
+        health = measure_health(self._history, self._cluster, (since_s, slot.check_s), names)
+        working = set(filter(health.is_working, slot.transition.after.running))
+        return set() if self._is_split(slot, working) else working
 
     def _observe(self, predicted: StepResult) -> StepResult:
         slot = predicted.slot
@@ -137,8 +137,8 @@ class Observer:
         for pause in self._availability.pauses_between(since_s, slot.end_s):
             if pause.node in steady or (pause.node in running and pause.until_s > slot.check_s):
                 stalls.setdefault(pause.node, []).append((pause.from_s, pause.until_s))
-        health = self._measure(slot)
-        problem = self._lasting_problem(slot, health, outside, stalls)
+        working = self._working(slot)
+        problem = self._lasting_problem(slot, working, outside, stalls)
         result = replace(
             predicted,
             needs=dict(self._needs(predicted, problem)),
@@ -151,10 +151,10 @@ class Observer:
         )
         result = self._with_fencing(result, since_s)
         harm = self._harm(result, outside)
-        self._excused -= {node for node in running if health.is_working(node)}
-        self._was_split &= self._is_split(slot, transition.after.running)
+        self._excused -= working
         if harm:
             cause = describe_failed_start(self._history, slot.at_s, slot.end_s) or predicted.cause
+            cause = cause or self._describe_exit(slot)
             return replace(result, harm=str(Harm(harm, cause)), deadline_s=None)
         if has_hidden_split(transition.after):
             return replace(result, needs={**result.needs, QUORUM: predicted.needs[QUORUM]})
@@ -164,19 +164,25 @@ class Observer:
         return replace(result, harm="")
 
     def _lasting_problem(
-        self, slot: Slot, health: RunHealth, outside: Sequence[str], stalls: Mapping[str, Sequence[_Period]]
+        self, slot: Slot, working: set[str], outside: Sequence[str], stalls: Mapping[str, Sequence[_Period]]
     ) -> str:
         """Describe how the cluster is unhealthy when a step is checked, or return an empty string."""
         running = slot.transition.after.running
         if outside:
-            return f"{join_names(outside)} {_verb(outside)} without quorum"
+            clauses = (f"{join_names(outside)} {_verb(outside)} without quorum", self._describe_exit(slot))
+            return ", and ".join(filter(None, clauses))
         if self._is_split(slot, running):
             return "the cluster splits into parts that all have quorum"
         # A broken cluster can alternate between states, so it must have worked for a while.
-        unstable = [node for node in running if node in self._excused and not health.is_working(node)]
+        unstable = [node for node in running if node in self._excused and node not in working]
         if stalled := self._still_stalled(slot, stalls) or unstable:
             return f"messages to {join_names(stalled)} are stalled"
         return ""
+
+    def _describe_exit(self, slot: Slot) -> str:
+        """Name the nodes on which corosync has failed by the end of a step, or return an empty string."""
+        nodes = [end.host for end in self._history.clusters.failures(self._cluster.number, slot.check_s)]
+        return f"corosync has exited on {join_names(nodes)}" if nodes else ""
 
     def _is_split(self, slot: Slot, nodes: Iterable[str]) -> bool:
         rings = {self._history.clusters.members(self._cluster.number, node, slot.check_s) for node in nodes}
@@ -234,7 +240,7 @@ class Observer:
                 return f"{join_names(briefly)} {_verb(briefly)} without quorum for {length_s:.0f} s"
             if running and set(slot.transition.step.devices(Action.RESTART)).issuperset(running):
                 return "all nodes are without quorum while they restart"
-        if self._is_split(slot, running) and not self._was_split:
+        if self._is_split(slot, running):
             return "the cluster splits into parts that all have quorum"
         return ""
 

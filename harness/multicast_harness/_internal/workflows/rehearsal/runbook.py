@@ -278,7 +278,9 @@ class Rehearsal:
             need = trial.unmet[0]
             is_lost_redundancy = not need.is_outage and need.name in trial.results[0].needs
             hint = "; --accept-degraded accepts this loss of redundancy" if is_lost_redundancy else ""
-            return f"{self._onset(need)}, {need.title} is {need.health}: {need.reason}{hint}"
+            final = trial.scenario.assessments[-1]
+            cause = f" ({final.cause})" if need.name == QUORUM and not final.membership.is_whole else ""
+            return f"{self._onset(need)}, {need.title} is {need.health}: {need.reason}{cause}{hint}"
         if self.end_state.exit_code is ExitCode.FAILED:
             return f"in the new state, {self.end_state.verdict.removeprefix('FAILED: ')}"
         for number, rollback in self.outcome.rollbacks.items():

@@ -32,6 +32,7 @@ from multicast_harness._internal.workflows.rollout.needs.membership_filters impo
 )
 from multicast_harness._internal.workflows.rollout.needs.multicast_network import describe_network
 from multicast_harness._internal.workflows.rollout.needs.state import SiteState, link_addresses
+from multicast_harness._internal.workflows.rollout.needs.unknown_queriers import describe_unknown_querier
 from multicast_harness._internal.workflows.rollout.workload import Workload
 from multicast_harness._internal.workflows.trial import trial_scenario
 
@@ -116,7 +117,8 @@ class Multicast:
         token_s = self._state.files[receiver].token_s
         loss = result.unfiltered.losses.get(pair)
         if loss is not None and loss.breaks_cluster(token_s):
-            return Outcome(Health.BROKEN, result.unfiltered.explanation), loss.at_s
+            clauses = (result.unfiltered.explanation, describe_unknown_querier(self._state, result.members))
+            return Outcome(Health.BROKEN, "; ".join(filter(None, clauses))), loss.at_s
         loss = result.filtered.losses.get(pair)
         if loss is not None and loss.breaks_cluster(token_s):
             cause = result.filters.get(receiver) or next(iter(result.filters.values()))

@@ -1,0 +1,102 @@
+"""The switches, the steps and the waiting times in the scenario of a rehearsal."""
+
+from dataclasses import replace
+
+import pytest
+from multicast_harness import rehearse
+from multicast_harness._internal.workflows.replica.site_replica import plan_of
+
+from tests.unit.workflows.rehearsal.generated_sites import Site, Uplink
+from tests.unit.workflows.rehearsal.test_multicast_prediction import WITHOUT_QUERIER, with_querier
+
+pytestmark = pytest.mark.slow
+MEMBERSHIP_S = 260
+
+
+def predict(folder, old, new=None, steps=()):
+    paths = old.write(folder / "old"), (new or old).write(folder / "new")
+    return rehearse(*paths, step=steps, lab=False)
+
+
+def timeline_values(result, key):
+    timeline = result.runbook.trial.scenario.sections["timeline"]
+    return [step[key] for step in timeline if step.get(key)]
+
+
+def waits_s(result):
+    return [step.wait_s for step in result.runbook.all_steps if not step.result.slot.is_final_restart]
+
+
+def test_switch_step_contains_only_the_changed_setting(tmp_path):
+    # The further line shifts the line numbers of all ports.
+    new = Site(uplinks=(Uplink(mode="passive"), Uplink()), switch_lines={"ash": "!\n!"})
+
+    result = predict(tmp_path, Site(), new, ["apply ash"])
+
+    (changes,) = timeline_values(result, "configure")
+    (port,) = changes["switches"]["ash"]["ports"].values()
+    assert {key: value for key, value in port.items() if key != "lines"} == {"lacp": "passive"}
+    plan = plan_of(result.runbook.trial.scenario.sections)
+    assert {switch.profile for switch in plan.switches} == {"cisco-catalyst"}
+
+
+def test_switch_restart_is_a_loss_of_power(tmp_path):
+    result = predict(tmp_path, Site(), steps=["restart fir"])
+
+    assert timeline_values(result, "power_off") == timeline_values(result, "power_on") == ["fir"]
+
+
+def test_each_switch_step_outlasts_the_memberships(tmp_path):
+    result = predict(tmp_path, with_querier("ash"), with_querier("fir"), ["apply fir", "apply ash"])
+
+    assert [wait_s > MEMBERSHIP_S for wait_s in waits_s(result)] == [True, True]
+
+
+def test_longer_query_interval_extends_the_wait(tmp_path):
+    old = with_querier("fir")
+    lines = old.switch_lines["fir"] + "\nip igmp snooping querier query-interval 600"
+    new = replace(old, switch_lines=old.switch_lines | {"fir": lines})
+
+    assert waits_s(predict(tmp_path, old, new, ["apply fir"]))[0] > 600
+
+
+def test_only_the_last_of_several_corosync_restarts_outlasts_the_memberships(tmp_path):
+    steps = ["restart corosync on n1", "restart corosync on n2"]
+
+    result = predict(tmp_path, with_querier("fir"), steps=steps)
+
+    assert [wait_s > MEMBERSHIP_S for wait_s in waits_s(result)] == [False, True]
+
+
+def test_unicast_cluster_does_not_wait_for_multicast(tmp_path):
+    old, new = (replace(site, transport="knet") for site in (with_querier("fir"), WITHOUT_QUERIER))
+
+    assert waits_s(predict(tmp_path, old, new, ["apply fir"]))[0] < MEMBERSHIP_S
+
+
+@pytest.mark.parametrize(("old", "is_broken"), [(WITHOUT_QUERIER, True), (with_querier("ash"), False)])
+def test_repair_begins_after_the_memberships_have_expired(tmp_path, old, is_broken):
+    result = predict(tmp_path, old, with_querier("ash", "fir"), ["apply ash fir"])
+
+    assert (result.runbook.all_steps[0].result.slot.at_s > MEMBERSHIP_S) is is_broken
+
+
+@pytest.mark.parametrize(("queriers", "deadline_s"), [(["fir"], 60), (["ash", "fir"], None)])
+def test_restart_of_the_only_querier_has_a_deadline(tmp_path, queriers, deadline_s):
+    result = predict(tmp_path, with_querier(*queriers), steps=["restart fir for 60s"])
+
+    runbook = result.as_data()["runbook"]
+    assert runbook["is_safe"]
+    assert runbook["steps"][0]["deadline_s"] == deadline_s
+
+
+@pytest.mark.parametrize("has_unknown_trunk", [True, False])
+def test_verdict_names_a_trunk_that_may_lead_to_a_querier(tmp_path, has_unknown_trunk):
+    port = "TenGigabitEthernet1/1/1"
+    trunk = f"interface {port}\n switchport mode trunk\n{'!' if has_unknown_trunk else ' shutdown'}"
+    site = replace(WITHOUT_QUERIER, switch_lines=WITHOUT_QUERIER.switch_lines | {"fir": trunk})
+
+    result = predict(tmp_path, site, steps=["restart corosync on n1"])
+
+    assert result.status == "failed"
+    assert (port in result.verdict) is has_unknown_trunk
