@@ -37,6 +37,9 @@ from multicast_harness._internal.plan.types.model import Plan
 _Result = TypeVar("_Result")
 _FIRST_POLL_INTERVAL_S = 0.0005
 _POLL_INTERVAL_S = 0.01
+_LONG_POLL_INTERVAL_S = 0.2
+_POLL_FRACTION = 0.02
+"""The polling interval of a long wait, as a fraction of the time waited so far."""
 _GUARD = 'read group; read _; kill -KILL "-$group"; rm -rf "$1"'
 """The shell script that kills a guest kernel's process group and removes the kernel's folder.
 
@@ -227,7 +230,7 @@ class RunningJob:
         """
         if self._watchdog is not None:
             self._watchdog.reset()
-        interval_s = _FIRST_POLL_INTERVAL_S
+        interval_s, waited_s = _FIRST_POLL_INTERVAL_S, 0.0
         self._machine.resume()
         try:
             while (result := poll()) is None and not self._job.ended()[0]:
@@ -238,7 +241,9 @@ class RunningJob:
                 if self._watchdog is not None:
                     self._watchdog.check()
                 time.sleep(interval_s)
-                interval_s = min(interval_s * 1.2, _POLL_INTERVAL_S)
+                waited_s += interval_s
+                limit_s = min(max(waited_s * _POLL_FRACTION, _POLL_INTERVAL_S), _LONG_POLL_INTERVAL_S)
+                interval_s = min(interval_s * 1.2, limit_s)
         finally:
             self._machine.suspend()
         self._forward_records()

@@ -206,13 +206,14 @@ class LiveFabric(VlanFabric):
         for member in port.members:
             device, name = self._members[member.host]
             message = self._sockets[device].ask(link_states.get_link(self.port_index(device, name)))
+            in_bond = layers.BondMember(message)
             if link_states.link_state(message).oper_state is not OperState.UP:
                 states.append(PortStatus.DOWN)
-            elif layers.awaits_link_monitor(message):
+            elif in_bond.awaits_link_monitor:
                 states.append(PortStatus.NEGOTIATING)
-            elif layers.is_expired(message):
+            elif in_bond.is_expired:
                 states.append(PortStatus.EXPIRED)
-            elif layers.is_negotiating(message):
+            elif in_bond.is_negotiating:
                 states.append(PortStatus.NEGOTIATING)
             else:
                 states.append(PortStatus.FORWARDING)

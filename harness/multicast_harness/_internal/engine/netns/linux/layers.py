@@ -195,37 +195,44 @@ def set_lacp(bond: int, lacp: str, *, is_fast: bool) -> bytes:
     return _message(_RTM_NEWLINK, bond, _link_info(b"bond", rate, mode))
 
 
-def is_negotiating(message: bytes) -> bool:
-    """Return whether an RTM_NEWLINK message describes a bond member that is still negotiating LACP.
+class BondMember:
+    """The state of a link in its bond, parsed from an RTM_NEWLINK message.
 
-    Negotiation is incomplete until both ends use the member link.
+    All properties are false if the link is not in a bond.
     """
-    states = _lacp_states(message)
-    return any(state & _COLLECTING_AND_DISTRIBUTING != _COLLECTING_AND_DISTRIBUTING for state in states)
+
+    def __init__(self, message: bytes) -> None:
+        info = _nested(_nested(message[HEADER.size + _LINK.size :]).get(_IFLA_LINKINFO, b""))
+        self._fields: dict[int, bytes] = {}
+        if info.get(_IFLA_INFO_SLAVE_KIND) == b"bond\0":
+            self._fields = _nested(info[_IFLA_INFO_SLAVE_DATA])
+
+    @property
+    def is_negotiating(self) -> bool:
+        """Whether the member runs LACP, and at least one end does not use it yet."""
+        states = self._lacp_states()
+        return any(state & _COLLECTING_AND_DISTRIBUTING != _COLLECTING_AND_DISTRIBUTING for state in states)
+
+    @property
+    def is_expired(self) -> bool:
+        """Whether one end misses LACPDUs."""
+        return any(state & _DEFAULTED_OR_EXPIRED for state in self._lacp_states())
+
+    @property
+    def awaits_link_monitor(self) -> bool:
+        """Whether the bond considers the member down."""
+        return self._fields.get(_MII_STATUS, _LINK_UP) != _LINK_UP
+
+    def _lacp_states(self) -> tuple[int, ...]:
+        """Return the port states of the actor and the partner, or an empty tuple without LACP."""
+        if _ACTOR_PORT_STATE not in self._fields:
+            return ()
+        return tuple(self._fields.get(kind, b"\0")[0] for kind in (_ACTOR_PORT_STATE, _PARTNER_PORT_STATE))
 
 
-def is_expired(message: bytes) -> bool:
-    """Return whether an RTM_NEWLINK message describes a bond member on which one end misses LACPDUs."""
-    return any(state & _DEFAULTED_OR_EXPIRED for state in _lacp_states(message))
-
-
-def awaits_link_monitor(message: bytes) -> bool:
-    """Return whether an RTM_NEWLINK message describes a bond member that the bond considers down."""
-    return _bond_member(message).get(_MII_STATUS, _LINK_UP) != _LINK_UP
-
-
-def _bond_member(message: bytes) -> dict[int, bytes]:
-    """Return the attributes of a bond member. The result is empty if the link is not in a bond."""
-    info = _nested(_nested(message[HEADER.size + _LINK.size :]).get(_IFLA_LINKINFO, b""))
-    return _nested(info[_IFLA_INFO_SLAVE_DATA]) if info.get(_IFLA_INFO_SLAVE_KIND) == b"bond\0" else {}
-
-
-def _lacp_states(message: bytes) -> tuple[int, ...]:
-    """Return the port states of the actor and the partner, or an empty tuple if the link runs no LACP."""
-    member = _bond_member(message)
-    if _ACTOR_PORT_STATE not in member:
-        return ()
-    return tuple(member.get(kind, b"\0")[0] for kind in (_ACTOR_PORT_STATE, _PARTNER_PORT_STATE))
+def is_negotiating(message: bytes) -> bool:
+    """Return whether an RTM_NEWLINK message describes a bond member that is still negotiating LACP."""
+    return BondMember(message).is_negotiating
 
 
 def _nested(data: bytes) -> dict[int, bytes]:
