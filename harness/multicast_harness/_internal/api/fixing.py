@@ -39,6 +39,10 @@ _EXPECTS_FAULT = (
     'the variant {} has the role "fault", so its expectations describe the symptom; '
     "use --as to select a variant that expects a working network"
 )
+_RECONFIGURED = (
+    "the search supports only a network that keeps its configuration, but line {} is a configure step; "
+    "move the changed settings into the network section, and remove the step"
+)
 
 
 def find_fix(
@@ -116,6 +120,8 @@ def _reasons_against_search(goal: LoadedVariant, plan: Plan) -> tuple[str, ...]:
     """Return the reasons why a change that meets the expectations of ``goal`` would not be a fix."""
     if not plan.expectations:
         return ("the scenario has no expectations; add an expectation that describes a working network",)
+    if plan.configure_steps:
+        return (_RECONFIGURED.format(plan.configure_steps[0].line),)
     return (_EXPECTS_FAULT.format(goal.name),) if goal.role is VariantRole.FAULT else ()
 
 

@@ -59,6 +59,8 @@ def advice_for(outcome: Outcome) -> tuple[Advice, Plan] | None:
 
     Return None if no fix is known. Raises ScenarioError if the run's scenario can no longer be read.
     """
+    if outcome.plan.configure_steps:  # advice describes the changes to a network with one configuration
+        return None
     file = _source(outcome)
     variant = file.variant(outcome.plan.variant)
     if variant.role is VariantRole.FIX and outcome.status is Status.PASSED:
@@ -89,6 +91,8 @@ def _uses_multicast(plan: Plan) -> bool:
 
 def _declared_advice(outcome: Outcome) -> tuple[Advice, Plan] | None:
     """Return the changes and the plan of the fix that a run's scenario file defines, without a search."""
+    if outcome.plan.configure_steps:
+        return None
     try:
         file = _source(outcome)
         variant = file.variant(outcome.plan.variant)
@@ -145,7 +149,7 @@ def _remedy_from(variant: LoadedVariant, fix: LoadedVariant) -> _Remedy | None:
     except KeyError:  # the fix has different devices, and commands cannot add a device
         return None
     plan = build(fix)
-    if not parts or predict(plan).outcome.status is not Status.PASSED:
+    if not parts or plan.configure_steps or predict(plan).outcome.status is not Status.PASSED:
         return None
     try:
         before = predict(build(apply_changes(variant, (), fix))).outcome.status

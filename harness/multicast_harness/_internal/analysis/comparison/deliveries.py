@@ -75,13 +75,14 @@ class Deliveries:
             if not spans:
                 continue
             ends = self._paths.ends(rows.sender, rows.host, spans[0].from_s)
+            planned = self._paths.as_planned(ends, spans[0].from_s)
             if any(end.device in self._loose for end in ends):
                 self._left_out[rows.stream.name, rows.host] = None
-            elif self._chances.loses(rows.stream, ends):
+            elif self._chances.loses(rows.stream, planned):
                 key = (rows.stream.number, rows.host, rows.by_socket)
                 share = _LossTotals(stream=rows.stream, host=rows.host, by_socket=rows.by_socket)
                 self._shares.setdefault(key, share).add(rows)
-            elif span := self._limits.first(rows.spans(once=self._chances.doubles(ends))):
+            elif span := self._limits.first(rows.spans(once=self._chances.doubles(planned))):
                 yield self._difference(rows, span)
         for share in self._shares.values():
             yield from self._loss_difference(share)

@@ -7,6 +7,8 @@ both runs.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from multicast_harness._internal.analysis.comparison.datagrams import UnequalRows
 from multicast_harness._internal.analysis.explanation.network_state import NetworkState
 from multicast_harness._internal.analysis.explanation.path import path_between
@@ -26,7 +28,13 @@ class PathsOfRuns:
         """Return the egress interfaces on a datagram's path: the sender's interface and each
         switch's port.
         """
-        return tuple(cable.near for cable in path_between(self._scene, sender, host, at_s))
+        return tuple(cable.near for cable in path_between(self._scene.at(at_s), sender, host, at_s))
+
+    def as_planned(self, ends: Iterable[End], at_s: float) -> tuple[End, ...]:
+        """Return the names by which the plan's actions know the interfaces that ``ends`` returned."""
+        states = self._plan.states
+        renamed = dict(states[self._scene.at(at_s).configure_count].planned_ends) if states else {}
+        return tuple(renamed.get(end, end) for end in ends)
 
     def where_lost(self, one: UnequalRows, number: int) -> str:
         """Describe where on the path of a datagram the two runs diverged.
@@ -46,7 +54,7 @@ class PathsOfRuns:
         flows = [history.flow(unequal.stream.number, unequal.sender) for history in self._histories]
         neighbours = (
             host.name
-            for host in self._plan.hosts
+            for host in self._plan.network_at(unequal.stream.sent_at(number)).hosts
             if host.switch == switch and host.name not in {unequal.sender, unequal.host}
         )
         return any(

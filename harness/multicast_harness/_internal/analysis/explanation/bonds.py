@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING
 
 from multicast_harness._internal.analysis.explanation.reasons import Evidence, root_cause
@@ -12,6 +12,7 @@ from multicast_harness._internal.net.protocols.link_aggregation import datagram_
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.resolve.addresses import mac_bytes
 from multicast_harness._internal.plan.resolve.device_names import bond_name, chassis_of, owner_of
+from multicast_harness._internal.plan.types.disconnections import Disconnection
 from multicast_harness._internal.plan.types.model import (
     ActionKind,
     Cast,
@@ -40,27 +41,32 @@ def describe_active_interface(bond: str, interface: str, steps: Iterable[Step]) 
 
     Empty if it has not failed over, or if no interface carries the VLAN.
     """
-    last = _last_change(bond, steps)
+    last = _last_failover(bond, steps)
     if last is None or not last.action.ends:
         return ""
     since = f"since {format_time(last.at_s)} (line {last.action.line})"
     return f"the bond on {owner_of(bond)} has been using {interface} {since}"
 
 
-def describe_failover_without_vlan(plan: Plan, bond: str, steps: Iterable[Step]) -> str:
+def describe_failover_without_vlan(
+    plan: Plan, bond: str, steps: Iterable[Step], describe: Callable[[Disconnection], str]
+) -> str:
     """Describe a bond's last failover if the new switch port lacks the bond's VLAN, or else return ""."""
     last = _last_change(bond, steps)
     if last is None or not last.action.stranded_on:
         return ""
     owner, interface = owner_of(bond), last.action.stranded_on
-    faults = "; ".join(_faults_of_member(plan, bond, interface))
+    faults = "; ".join(dict.fromkeys(map(describe, _faults_of_member(plan, bond, interface))))
+    if last.configure_number:
+        lacking = f"its switch port has not carried the VLAN since {last.when}"
+        return f"the bond on {owner} keeps using {interface}, but {faults or lacking}"
     return (
         f"the bond on {owner} failed over to {interface} at {format_time(last.at_s)} "
         f"(line {last.action.line}), but {faults or 'the switch port of that link does not carry the VLAN'}"
     )
 
 
-def _faults_of_member(plan: Plan, bond: str, interface: str) -> Iterable[str]:
+def _faults_of_member(plan: Plan, bond: str, interface: str) -> Iterable[Disconnection]:
     """Return the settings that keep a bond's VLAN off one of its member links."""
     owner, hosts = owner_of(bond), {host.name for host in plan.hosts}
     bridges = {link.a[0] for link in plan.links if link.b[0] == bond}
@@ -71,8 +77,8 @@ def _faults_of_member(plan: Plan, bond: str, interface: str) -> Iterable[str]:
         for link in plan.links
         if (chassis_of(link.a[0]), link.a[1]) == (chassis_of(bond), interface)
     }
-    return dict.fromkeys(
-        str(fault)
+    return (
+        fault
         for fault in plan.disconnections
         if fault.peer
         and (
@@ -89,7 +95,7 @@ def trace_last_failover(host: str, steps: Iterable[Step]) -> tuple[float, Eviden
     Return None if the bond has never failed over.
     """
     done = tuple(steps)
-    last = _last_change(bond_name(host), done)
+    last = _last_failover(bond_name(host), done)
     if last is None:
         return None
     reported = any(
@@ -101,6 +107,11 @@ def trace_last_failover(host: str, steps: Iterable[Step]) -> tuple[float, Eviden
         f"the bond on {host} failed over at {last.when}{silent}",
         statement=f"the bond on {host} failed over at {format_time(last.at_s)}{silent}",
     )
+
+
+def _last_failover(bond: str, steps: Iterable[Step]) -> Step | None:
+    """Like ``_last_change``, but ignore the steps that only change the switch port of the active member."""
+    return _last_change(bond, (step for step in steps if not step.configure_number))
 
 
 def _last_change(bond: str, steps: Iterable[Step]) -> Step | None:

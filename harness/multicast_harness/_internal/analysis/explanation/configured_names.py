@@ -25,10 +25,9 @@ def with_configured_names(scene: NetworkState, hop: Hop) -> Hop:
     """
     if not scene.labelled_chassis:
         return hop
-    plan = scene.plan
     switch = scene.switches.get(hop.device)
     is_named = hop.kind is HopKind.SWITCH and switch is not None and switch.chassis in scene.labelled_chassis
-    knew = _PORT.sub(lambda match: plan.port_label(hop.device, match[0]), hop.knew)
+    knew = _PORT.sub(lambda match: scene.label(hop.device, match[0]), hop.knew)
     return replace(
         hop,
         why=_with_vlans(scene, with_port_names(scene, hop.why)),
@@ -49,9 +48,9 @@ def with_port_names(scene: NetworkState, text: str) -> str:
         switch = scene.switches.get(match["switch"])
         if switch is None or switch.chassis not in scene.labelled_chassis:
             return match[0]
-        return f"{switch.chassis}:{scene.plan.port_label(switch.name, match['port'])}"
+        return f"{switch.chassis}:{scene.label(switch.name, match['port'])}"
 
-    text = _PORT_ON_SWITCH.sub(lambda match: scene.plan.port_label(match["switch"], match["port"]), text)
+    text = _PORT_ON_SWITCH.sub(lambda match: scene.label(match["switch"], match["port"]), text)
     return _QUALIFIED_PORT.sub(qualified, text)
 
 

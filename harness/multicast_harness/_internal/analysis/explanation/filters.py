@@ -167,6 +167,7 @@ class _Traffic:
         return root_cause(
             f"storm control on {place} of {end.device} has a "
             f"limit of 0 and drops all incoming multicast, including {self._subject}"
+            + self._case.cite(end.device, "storm_control")
         )
 
     def _first_drop(
@@ -174,7 +175,8 @@ class _Traffic:
     ) -> Evidence:
         for item in filters:
             if (rule := dropping_rule(item.rules, self._packet)) is not None:
-                return root_cause(self._describe(switch, item, rule, ingress, egress))
+                citation = self._case.scene.changes.cite_filter(switch, item, ingress, egress)
+                return root_cause(self._describe(switch, item, rule, ingress, egress) + citation)
         return ""
 
     def _describe(self, switch: str, item: SwitchFilter, rule: FilterRule, ingress: str, egress: str) -> str:

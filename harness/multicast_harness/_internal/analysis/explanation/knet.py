@@ -169,15 +169,14 @@ class KnetTracer:
     def _trace(
         self, link: KnetLink, sender: str, receiver: str, at_s: float, *, length: int, what: str
     ) -> LinkTrace:
-        cluster, scene = self._cluster, self._case.scene
+        case = self._case.at(at_s)
+        cluster, scene = self._cluster, case.scene
         own = cluster.on(sender)
         link = next((known for known in own.knet.links if known.number == link.number), link)
         interfaces = dict(zip(cluster.hosts, cluster.endpoints(link), strict=True))
         port = own.port_of(link)
         stream = replace(self._case.stream, port=port, source_port=port, size=length)
-        packet = replace(
-            self._case, stream=stream, sender=interfaces[sender], receiver=interfaces[receiver], at_s=at_s
-        )
+        packet = replace(case, stream=stream, sender=interfaces[sender], receiver=interfaces[receiver])
         target = scene.hosts[packet.receiver].unicast_for(stream.group)
         egress = scene.routes.interface(scene.hosts[packet.sender], target)
         size = length + IP_AND_UDP[target.version]

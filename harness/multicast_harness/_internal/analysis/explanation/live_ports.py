@@ -26,12 +26,16 @@ def live_port_effect(
     is_outgoing = scene.is_host(cable.near.device)
     interface = cable.near.device if is_outgoing else cable.far.device
     port = scene.live_ports[interface]
-    if port.vlan_of(interface) is None:
-        faults = (str(fault) for fault in scene.plan.disconnections if fault.peer == interface)
-        return False, next(faults, f"{port.name} does not carry the untagged frames of {interface}")
-    status, since = _status(scene, port, "", at_s)
-    if status is PortStatus.BLOCKING:
+    vlan = port.vlan_of(interface)
+    if vlan is None:
+        return False, _describe_missing_vlan(scene, port, interface)
+    # A VLAN that is added to a port blocks on its own, while the other VLANs keep forwarding.
+    for part in ("", vlan.switch):
+        status, since = _status(scene, port, part, at_s)
+        if status is not PortStatus.BLOCKING:
+            continue
         why = f"it is not an edge port and forwards {seconds(port.forward_delay_s)} after link-up"
+        why += scene.cite_link_change(cable, scene.port_status(port.name, part, at_s)[1])
         return False, f"port {port.name} has been blocked by spanning tree since {since}, because {why}"
     unused = list(_unused_members(scene, port, at_s))
     effects = []
@@ -47,6 +51,15 @@ def live_port_effect(
         texts = [f"{port.name} forwards over {' and '.join(member.name for member, _, _ in effects)}"]
     outcomes = {passes for _, passes, _ in effects}
     return (outcomes.pop() if len(outcomes) == 1 else None), "; ".join((*texts, *unused))
+
+
+def _describe_missing_vlan(scene: NetworkState, port: LivePort, interface: str) -> str:
+    """State why a port does not carry the VLAN of an interface's address."""
+    for fault in scene.plan.disconnections:
+        if fault.peer == interface:
+            return f"{fault}{scene.changes.cite_fault(fault) or scene.changes.cite_detachment(interface)}"
+    citation = scene.changes.cite_detachment(interface)
+    return f"{port.name} does not carry the untagged frames of {interface}{citation}"
 
 
 def _member_effect(
@@ -71,6 +84,7 @@ def _with_member(port: LivePort, member: LiveMember, passes: bool | None, text: 
 
 def _unused_members(scene: NetworkState, port: LivePort, at_s: float) -> Iterator[str]:
     """Describe each member link that carries no traffic."""
+    changed = scene.changes.cite_channel(port)
     for member in port.members:
         status, since = _status(scene, port, member.host if port.needs_bond else "", at_s)
         host = scene.hosts[member.host]
@@ -79,11 +93,13 @@ def _unused_members(scene: NetworkState, port: LivePort, at_s: float) -> Iterato
             why = scene.describe_carrier_loss(_link_of(scene, member), at_s)
             yield f"{link} has been {why or f'without a carrier since {since}, because the adapter is down'}"
         elif status is PortStatus.EXPIRED and since == _START:
-            yield f"{link} has been suspended since the start, because the two ends exchange no LACPDUs"
+            why = f"the two ends exchange no LACPDUs{changed}"
+            yield f"{link} has been suspended since the start, because {why}"
         elif status is PortStatus.EXPIRED:
-            yield f"{link} has been an expired member of {port.name} since {since}, for lack of LACPDUs"
+            why = f"for lack of LACPDUs{changed}"
+            yield f"{link} has been an expired member of {port.name} since {since}, {why}"
         elif status is PortStatus.NEGOTIATING:
-            yield f"{link} has been waiting to join {port.name} since {since}"
+            yield f"{link} has been waiting to join {port.name} since {since}{changed}"
 
 
 def _status(scene: NetworkState, port: LivePort, member: str, at_s: float) -> tuple[PortStatus, str]:

@@ -82,6 +82,7 @@ def _explain_removal(case: TracedDatagram, switch: str, line: TableUpdate) -> It
     elif (step := _step_at(case, switch, line)) is not None:
         yield root_cause(
             f"{switch} removed port {place} from {case.group} at {format_time(line.at_s)}, after {step}"
+            + _cite_removal(case, switch, line)
         )
         yield from _not_reported_since(case, switch, line.at_s)
     elif config is not None and kind in _AGED | UNEXPLAINED:
@@ -96,11 +97,18 @@ def _explain_removal(case: TracedDatagram, switch: str, line: TableUpdate) -> It
         )
         yield from _not_renewed(case, switch, line, interval_s)
     else:
-        yield root_cause(
-            f"{switch} removed port {place} from {case.group} at "
-            f"{format_time(line.at_s)}{in_brackets(line.cause)}"
-        )
+        why = in_brackets(case.scene.cause_of(line)) + _cite_removal(case, switch, line)
+        yield root_cause(f"{switch} removed port {place} from {case.group} at {format_time(line.at_s)}{why}")
         yield from _not_reported_since(case, switch, line.at_s)
+
+
+def _cite_removal(case: TracedDatagram, switch: str, line: TableUpdate) -> str:
+    """Cite the changed setting that has removed a snooping entry, if there is one."""
+    if line.cause.kind is CauseKind.CONFIGURED:
+        return case.cite(switch, "static_groups")
+    if line.cause.kind in {CauseKind.SNOOPING_SWITCHED_OFF, CauseKind.SNOOPING_SWITCHED_ON}:
+        return case.cite(switch, "snooping")
+    return case.scene.cite_link_change(case.scene.link_at(switch, line.port), line.at_s)
 
 
 def _step_at(case: TracedDatagram, switch: str, line: TableUpdate) -> Step | None:
@@ -136,7 +144,8 @@ def _explain_fast_leave(case: TracedDatagram, switch: str, line: TableUpdate) ->
     leaver, place = case.named(left), case.towards(switch, line.port)
     yield root_cause(
         f"{switch} uses fast leave, so a leave from {leaver} removed port {place} from the group at "
-        f"{format_time(line.at_s)} without a query for other members",
+        f"{format_time(line.at_s)} without a query for other members"
+        + case.cite(switch, "fast_leave", "fast_leave_ports"),
         rule,
         includes_effect=True,
     )
@@ -164,7 +173,7 @@ def _left_without_answer(case: TracedDatagram, switch: str, line: TableUpdate) -
         if config is not None and config.snooping and not config.group_queries:
             yield root_cause(
                 f"{here} does not forward group-specific queries (group_queries), so {case.receiver} "
-                "could not confirm that it is still a member",
+                f"could not confirm that it is still a member{case.cite(here, 'group_queries')}",
                 rules.SET_BY_SCENARIO,
             )
             return
@@ -237,6 +246,8 @@ def _awaits_query(case: TracedDatagram, switch: str, since_s: float) -> Iterator
     response_s = response_time_s(case, last.source)
     if reasons := tuple(trace_unanswered_queries(case, last.source)):
         yield from reasons
+    elif case.scene.configure_count and (lost := tuple(trace_lost_queries(case, switch, case.receiver))):
+        yield from lost  # a step that has removed the entry may also have filtered the queries
     elif case.at_s - last.at_s <= response_s + 1:
         yield root_cause(
             f"{case.receiver} was queried at {format_time(last.at_s)} and may take up to "
@@ -318,7 +329,9 @@ def _query_interval_too_long(case: TracedDatagram, switch: str, lives_s: float) 
     rule = rules.setting(case.scene.switches[switch], config, "membership_interval", "membership_interval_s")
     reason = root_cause(
         f"the querier on {device} sends a query every {seconds(querier.query_interval_s)}, but {switch} "
-        f"expires group memberships after {seconds(lives_s)}",
+        f"expires group memberships after {seconds(lives_s)}"
+        + case.cite(device, "querier")
+        + case.cite(switch, "membership_interval"),
         rule,
         includes_effect=True,
     )
@@ -376,7 +389,8 @@ def _queries_not_flooded(case: TracedDatagram, switch: str, querier: str) -> Ite
     if (port := path[-1].far.port) in config.no_unregistered_ports:
         yield root_cause(
             f"the queries from {case.named(querier)} do not reach port {case.towards(switch, port)} because "
-            f"{switch} excludes that port from all multicast flooding (no_unregistered_ports)",
+            f"{switch} excludes that port from all multicast flooding (no_unregistered_ports)"
+            + case.cite(switch, "no_unregistered_ports"),
             rules.SET_BY_SCENARIO,
         )
 
@@ -416,7 +430,8 @@ def _why_rejected(case: TracedDatagram, switch: str, port: str, config: Snooping
     if any(group_filter.includes(case.stream.group, port) for group_filter in config.refused_groups):
         place = describe_port(case, switch, port, "refused_groups")
         return root_cause(
-            f"a group filter on {switch} rejects reports for {case.group} on {place} (refused_groups)",
+            f"a group filter on {switch} rejects reports for {case.group} on {place} (refused_groups)"
+            + case.cite(switch, "refused_groups"),
             rules.SET_BY_SCENARIO,
         )
     if config.no_members_on_router_ports and port in case.tables(switch).router_ports:
@@ -428,14 +443,15 @@ def _why_rejected(case: TracedDatagram, switch: str, port: str, config: Snooping
     if config.most_groups and len(groups) >= config.most_groups:
         return root_cause(
             f"the snooping table of {switch} is full (limit: {count(config.most_groups, 'group')}), "
-            f"so it cannot add {case.group}",
+            f"so it cannot add {case.group}{case.cite(switch, 'most_groups')}",
             rules.setting(planned, config, "most_groups"),
         )
     of_port = sum(port in ports for ports in groups.values())
     if config.most_groups_per_port and of_port >= config.most_groups_per_port:
         return root_cause(
             f"port {port} on {switch} has reached its limit of "
-            f"{count(config.most_groups_per_port, 'group')}, so it cannot join {case.group}",
+            f"{count(config.most_groups_per_port, 'group')}, so it cannot join {case.group}"
+            + case.cite(switch, "most_groups_per_port"),
             rules.setting(planned, config, "most_groups_per_port"),
         )
     return ""
@@ -466,7 +482,9 @@ def _no_report_yet(case: TracedDatagram, switch: str) -> Iterator[Evidence]:
             ends = {*step.action.ends, *(impaired_end.end for impaired_end in step.action.impaired)}
             if step.action.kind in _RESTORING_ACTIONS and ends & {cable.near, cable.far}:
                 late = f"the path from {case.receiver} to {switch} was not available until"
-                reason = root_cause(f"{late} {step.when}", statement=f"{late} {format_time(step.at_s)}")
+                changed = case.scene.cite_step(step, cable)
+                statement = f"{late} {format_time(step.at_s)}{changed}"
+                reason = root_cause(f"{late} {step.when}{changed}", statement=statement)
                 opened.append((step.at_s, reason))
         if index:
             near = cable.near

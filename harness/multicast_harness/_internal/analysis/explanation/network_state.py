@@ -6,21 +6,27 @@ times. It is independent of any datagram.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+import math
+from bisect import bisect_right
+from collections.abc import Container, Iterable, Iterator
 from dataclasses import dataclass
 from functools import cached_property
 
 from multicast_harness._internal.analysis.explanation.bonds import describe_failover_without_vlan, is_standby
-from multicast_harness._internal.analysis.explanation.steps import Step
+from multicast_harness._internal.analysis.explanation.changed_settings import CITATION_PREFIX, ChangedSettings
+from multicast_harness._internal.analysis.explanation.steps import Step, configure_times, executed_steps
 from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import TableUpdate
 from multicast_harness._internal.analysis.observations.phrases import format_time
+from multicast_harness._internal.net.protocols.causes import Cause, CauseKind
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
 from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.plan.resolve.device_names import owner_of
+from multicast_harness._internal.plan.resolve.device_names import chassis_of, owner_of
 from multicast_harness._internal.plan.resolve.reachability import breadth_first_search
 from multicast_harness._internal.plan.topology.next_hops import NextHops, Routes
 from multicast_harness._internal.plan.types.actions import SPANNING_TREE_PREFIX, PortBlock
+from multicast_harness._internal.plan.types.disconnections import Disconnection
 from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment, kinds_of
 from multicast_harness._internal.plan.types.live_ports import LivePort, PortStatus, by_interface
 from multicast_harness._internal.plan.types.model import (
@@ -36,6 +42,8 @@ from multicast_harness._internal.plan.types.partitions import Partition
 
 _IMPAIRS = frozenset({ActionKind.SILENCE, ActionKind.RESTORE, ActionKind.IMPAIR, ActionKind.REPAIR})
 _LINKS = frozenset({ActionKind.LINK_DOWN, ActionKind.LINK_UP})
+_REACTION_S = 0.5
+"""The longest time between a step and the record of a port change that the step has caused."""
 _QUERIERS = frozenset({ActionKind.START_QUERIER, ActionKind.STOP_QUERIER})
 
 
@@ -133,14 +141,23 @@ def links_by_switch(plan: Plan) -> dict[str, tuple[DirectedLink, ...]]:
 
 
 class NetworkState:
-    """The state of the plan's network at any time during a run."""
+    """The state of the plan's network during a run.
 
-    def __init__(self, history: History) -> None:
+    ``plan`` has the switches, ports and links of the configuration that is in force at ``at_s``. Only
+    ``configure`` steps change them. Use ``at`` before you look up a link or a port at another time.
+    """
+
+    def __init__(self, history: History, at_s: float = -math.inf) -> None:
         self.history = history
-        self.plan = history.plan
+        self._configure_times = configure_times(history)
+        self.configure_count = bisect_right(self._configure_times, at_s)
+        """The number of ``configure`` steps that have taken effect."""
+        self._states = {self.configure_count: self}
+        self.plan = history.plan.network_after(self.configure_count)
+        self.changes = ChangedSettings(history.plan, self.configure_count)
         self.hosts: dict[str, PlanHost] = {host.name: host for host in self.plan.hosts}
         self.switches: dict[str, PlanSwitch] = {switch.name: switch for switch in self.plan.switches}
-        self.steps = tuple(_carried_out(history))
+        self.steps = executed_steps(history, self.plan)
         self._far: dict[End, End] = {}
         self._link_of: dict[End, PlanLink] = {}
         for host in self.plan.hosts:
@@ -153,6 +170,13 @@ class NetworkState:
         """The live port of each host interface that has one."""
         for port in self.plan.live_ports:
             self._join_live_port(port)
+
+    def at(self, at_s: float) -> NetworkState:
+        """Return the state with the configuration that is in force at another time."""
+        count = bisect_right(self._configure_times, at_s)
+        if count not in self._states:
+            self._states[count] = NetworkState(self.history, at_s)
+        return self._states[count]
 
     def _join_live_port(self, port: LivePort) -> None:
         """Connect each interface to the port that carries its VLAN, which can be on an MLAG peer."""
@@ -176,7 +200,34 @@ class NetworkState:
 
     def label(self, switch: str, port: str) -> str:
         """Return the configured name of a port, or its internal name if it has none."""
-        return self.plan.port_label(switch, port)
+        label = self.plan.port_label(switch, port)
+        # The records also mention the ports of earlier configurations.
+        return label if label != port else self.history.plan.port_label(switch, port)
+
+    def describe_fault(self, fault: Disconnection) -> str:
+        """Describe a faulty port or VLAN setting, with the step that has introduced it."""
+        return f"{fault}{self.changes.cite_fault(fault)}"
+
+    def cause_of(self, update: TableUpdate) -> Cause:
+        """Return the cause of a table update. The records describe a port that leaves a VLAN as down."""
+        if update.cause.kind is CauseKind.PORT_DOWN and self._configure_times and update.switch in self.switches:
+            state = self.at(update.at_s + self.history.guard_s)
+            if all(port.name != update.port for port in state.switches[update.switch].ports):
+                return Cause(kind=CauseKind.UNKNOWN, text="the port was reconfigured")
+        return update.cause
+
+    def cite_step(self, step: Step, cable: DirectedLink | None) -> str:
+        """Cite the settings by which a ``configure`` step has changed a link, if it is such a step."""
+        if cable is None or not step.configure_number:
+            return ""
+        return self.changes.cite_link((cable.near, cable.far), step.configure_number)
+
+    def cite_link_change(self, cable: DirectedLink | None, at_s: float) -> str:
+        """Cite the settings that have changed a link, if a ``configure`` step was executed at ``at_s``."""
+        for step in self.until(at_s + self.history.guard_s):
+            if step.at_s >= at_s - _REACTION_S and (citation := self.cite_step(step, cable)):
+                return citation
+        return ""
 
     @cached_property
     def device_names(self) -> frozenset[str]:
@@ -300,14 +351,70 @@ class NetworkState:
 
     def describe_carrier_loss(self, cable: DirectedLink, at_s: float) -> str:
         """Describe the step or setting that keeps a link down at ``at_s``, or return an empty string."""
-        why = self._down_at_start(cable)
         ends = {cable.near, cable.far}
+        last = None
         for step in self.until(at_s):
             if step.action.kind in _LINKS and ends & set(step.action.ends):
-                why = ""
-                if step.action.kind is ActionKind.LINK_DOWN:
-                    why = _down_since(step)
-        return why
+                last = step
+        if last is not None and last.action.kind is ActionKind.LINK_UP:
+            return ""
+        if self.configure_count:
+            return self._down_after_configure(cable, last, at_s)
+        return self._down_as_configured(cable, "the start") if last is None else _down_since(last)
+
+    def _down_after_configure(self, cable: DirectedLink, last: Step | None, at_s: float) -> str:
+        """Like ``describe_carrier_loss``, for a later configuration. ``last`` has taken the link down."""
+        initial = self.at(-math.inf)
+        is_unchanged = last is None and self._is_initial(cable)
+        at_start = initial._down_as_configured(cable, "the start") if is_unchanged else ""
+        if is_unchanged and not at_start:
+            return ""
+        link = self._link_of.get(cable.near)
+        is_blocked = link is not None and link.blocked
+        since_s = self._configure_times[self.configure_count - 1] if last is None else last.at_s
+        since = "the start" if is_unchanged else format_time(since_s)
+        if not is_blocked and (why := self._down_as_configured(cable, since)):
+            return why if last is None or CITATION_PREFIX in why else why + self.cite_step(last, cable)
+        if last is not None and not last.configure_number:
+            return _down_since(last)
+        # A link that gains a VLAN or moves to another port stays unplugged, or without power.
+        earlier = self._last_step_on_wire(cable, _LINKS, at_s)
+        if earlier is not None and earlier.action.kind is ActionKind.LINK_DOWN:
+            return _down_since(earlier)
+        return f"blocked by spanning tree since {since}" if is_blocked else at_start or f"down since {since}"
+
+    def _is_initial(self, cable: DirectedLink) -> bool:
+        """Return whether a link exists at the start. The link of a Linux host is the same on every port."""
+        if self.live_port_of(cable) is not None:
+            return True
+        return self.at(-math.inf).link_at(cable.near.device, cable.near.port) == cable
+
+    def _last_step_on_wire(
+        self, cable: DirectedLink, kinds: Container[ActionKind], at_s: float
+    ) -> Step | None:
+        """Return the last step on a physical link in any VLAN and configuration, other than ``configure``."""
+        own = {self._socket(cable.near), self._socket(cable.far)}
+        found = None
+        for step in self._steps_of_all_states:
+            action = step.action
+            is_manual = not step.configure_number and not action.text.startswith(SPANNING_TREE_PREFIX)
+            if step.at_s <= at_s and action.kind in kinds and is_manual and action.block is None:
+                ends = (*action.ends, *(entry.end for entry in action.impaired))
+                if not own.isdisjoint(map(self._socket, ends)):
+                    found = step
+        return found
+
+    def _socket(self, end: End) -> tuple[str, str]:
+        """Return the physical device and port of a link end, which are the same for all of its VLANs."""
+        if end.device in self.hosts:
+            return end.device, end.port
+        if self.history.plan.switch(end.device).is_pass_through:
+            return owner_of(end.device), "eth0"
+        return chassis_of(end.device), end.port
+
+    @cached_property
+    def _steps_of_all_states(self) -> tuple[Step, ...]:
+        return executed_steps(self.history, self.history.plan)
 
     def _block(self, cable: DirectedLink, at_s: float) -> PortBlock | None:
         """Return the state of the port that blocks a link whose carrier is up, or None."""
@@ -330,11 +437,13 @@ class NetworkState:
         """Return a clause that states why a link carries no frames at ``at_s``, or an empty string."""
         link = self._link_of.get(cable.near)
         if link is not None and self.switches[link.a[0]].is_bond:
-            failover = describe_failover_without_vlan(self.plan, link.a[0], self.until(at_s))
+            failover = describe_failover_without_vlan(
+                self.plan, link.a[0], self.until(at_s), self.describe_fault
+            )
             if failover:
                 return failover
         if block := self._block(cable, at_s):
-            return _describe_block(block, at_s)
+            return _describe_block(block, at_s) + self.cite_link_change(cable, block.since_s)
         why = self.down(cable, at_s)
         return why and f"the link {cable} has been {why}"
 
@@ -343,17 +452,18 @@ class NetworkState:
         link = self._link_of.get(cable.near)
         return link is not None and self.switches[link.a[0]].is_bond and is_standby(link, self.until(at_s))
 
-    def _down_at_start(self, cable: DirectedLink) -> str:
+    def _down_as_configured(self, cable: DirectedLink, since: str) -> str:
+        """Describe why the configuration keeps a link down, or return an empty string."""
         link = self._link_of.get(cable.near)
         if link is not None:
             if link.blocked and not link.up:
-                return "blocked by spanning tree since the start"
-            return "" if link.up else self._inactive(cable, "down since the start")
+                return f"blocked by spanning tree since {since}"
+            return "" if link.up else self._inactive(cable, "down", since)
         host = self.hosts.get(cable.near.device) or self.hosts[cable.far.device]
-        return "" if host.up else self._inactive(cable, "unplugged since the start")
+        return "" if host.up else self._inactive(cable, "unplugged", since)
 
-    def _inactive(self, cable: DirectedLink, default: str) -> str:
-        """Describe a link that is inactive at the start of the run.
+    def _inactive(self, cable: DirectedLink, default: str, since: str) -> str:
+        """Describe a link that is inactive in the configuration.
 
         If a port setting makes the link inactive, the description includes that setting.
         """
@@ -361,8 +471,8 @@ class NetworkState:
         devices = ends | {self.switches[name].chassis for name in ends if name in self.switches}
         for fault in self.plan.disconnections:
             if fault.peer in devices and (fault.domain in ends or fault.peer in self.hosts):
-                return f"inactive since the start: {fault}"
-        return default
+                return f"inactive since {since}: {self.describe_fault(fault)}"
+        return f"{default} since {since}"
 
     def impairments(self, end: End, at_s: float) -> tuple[tuple[Impairment, ...], Step | None]:
         """Return the egress impairments of an interface and the timeline step that set them.
@@ -378,6 +488,9 @@ class NetworkState:
                 for impaired_end in step.action.impaired:
                     if impaired_end.end == end:
                         found, since = impaired_end.own_impairments, step
+        if since is not None and since.configure_number and (cable := self.link_at(end.device, end.port)):
+            # The impairments of a physical link follow it into its new VLANs.
+            since = self._last_step_on_wire(cable, _IMPAIRS, since.at_s) or since
         if not any(impairment.effective_loss == 1 for impairment in found):
             for switches, step in self._storms(at_s):
                 if end.device in self._forwarding_domain(switches[0], at_s):
@@ -416,7 +529,7 @@ class NetworkState:
         Return None if the protocol is MLD and the switch does not support MLD.
         """
         dialect = Dialect(protocol)
-        found = self.switches[switch].behaviour.get(dialect)
+        found = self.history.plan.switch(switch).behaviour.get(dialect)  # the initial configuration
         for step in self.until(at_s):
             if step.action.target == switch:
                 found = step.action.behaviour.get(dialect, found)
@@ -451,14 +564,3 @@ class NetworkState:
         for kind in (PeerKind.ROUTER, PeerKind.NODE):
             yield from (host.name for host in self.plan.querying_hosts if host.kind is kind)
         yield from self.switches
-
-
-def _carried_out(history: History) -> Iterator[Step]:
-    """Yield the timeline steps that a run executed, in chronological order and with their actual times."""
-    done = {(acted.at_s, acted.text): acted.at_s + acted.late_s for acted in history.steps}
-    steps = [
-        Step(at_s=done[action.at_s, action.text], action=action)
-        for action in history.plan.actions
-        if (action.at_s, action.text) in done
-    ]
-    yield from sorted(steps, key=lambda step: step.at_s)

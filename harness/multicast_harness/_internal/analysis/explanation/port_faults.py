@@ -8,14 +8,13 @@ from multicast_harness._internal.analysis.explanation.network_state import Netwo
 from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
 from multicast_harness._internal.plan.topology.separation import find_separating_faults
 from multicast_harness._internal.plan.types.disconnections import DisconnectionKind
-from multicast_harness._internal.plan.types.model import End, Plan
+from multicast_harness._internal.plan.types.model import End
 
 
 def separating_faults(case: TracedDatagram) -> tuple[str, ...]:
-    """Describe the port and VLAN settings that disconnect the sender from the receiver at the start of the
-    run.
-    """
-    return tuple(map(str, find_separating_faults(case.scene.plan, case.sender, case.receiver)))
+    """Describe the port and VLAN settings that disconnect the sender from the receiver."""
+    faults = find_separating_faults(case.scene.plan, case.sender, case.receiver)
+    return tuple(map(case.scene.describe_fault, faults))
 
 
 def access_port(scene: NetworkState, name: str) -> End:
@@ -55,11 +54,11 @@ def port_vlans(case: TracedDatagram) -> Iterator[str]:
             ) + f" ({line})" * bool(line)
 
 
-def inactive_vlan_interface(plan: Plan, switch: str) -> str:
+def inactive_vlan_interface(scene: NetworkState, switch: str) -> str:
     """Describe the setting that disables a switch's VLAN interface (SVI), leaving the switch without an
     address in that VLAN.
 
     Return an empty string if there is no such setting.
     """
-    faults = (fault for fault in plan.disconnections if fault.kind is DisconnectionKind.SVI_DOWN)
-    return next((str(fault) for fault in faults if fault.domain == switch), "")
+    faults = (fault for fault in scene.plan.disconnections if fault.kind is DisconnectionKind.SVI_DOWN)
+    return next((scene.describe_fault(fault) for fault in faults if fault.domain == switch), "")

@@ -7,7 +7,8 @@ sentence explains the previous sentence.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import math
+from collections.abc import Iterable, Iterator
 
 from multicast_harness._internal.analysis.explanation import rules
 from multicast_harness._internal.analysis.explanation.filters import explain_filtered_queries
@@ -51,20 +52,33 @@ def trace_never_queried(case: TracedDatagram, switch: str) -> Iterator[Evidence]
         yield from _queries_not_received(case, switch, running[0])
         return
     attached = (host.name for host in case.scene.plan.hosts if host.switch in domain)
+    changed = _cite_missing_querier(case, switch, elsewhere)
     if stopped:
         yield root_cause(f"the querier on {stopped[0]} was {describe_querier_change(case, stopped[0])}")
     elif elsewhere:
-        yield root_cause(_other_domain(case, switch, elsewhere))
+        yield root_cause(_other_domain(case, switch, elsewhere) + changed)
     elif _other_protocol(case, domain):
         present, missing = ("MLD", "IGMP") if case.protocol == "igmp" else ("IGMP", "MLD")
-        yield root_cause(f"the network has an {present} querier but no {missing} querier")
+        yield root_cause(f"the network has an {present} querier but no {missing} querier{changed}")
     elif describe_programs(case, *attached):
         querier = f"{case.protocol.upper()} querier"
         yield root_cause(
             f"the scenario defines no {querier}, and no query from a program has reached {switch}"
         )
     else:
-        yield root_cause(f"no switch, router or host in the network runs an {case.protocol.upper()} querier")
+        querier = f"{case.protocol.upper()} querier"
+        yield root_cause(f"no switch, router or host in the network runs an {querier}{changed}")
+
+
+def _cite_missing_querier(case: TracedDatagram, switch: str, elsewhere: Iterable[str]) -> str:
+    """Cite the change that has left the receiver in a network without a querier, if there is one."""
+    changes = case.scene.changes
+    if removed := changes.cite_snooping(sorted(case.scene.domain(switch)), "querier"):
+        return removed
+    for device in elsewhere:
+        if separated := changes.cite_separation(device, switch):
+            return separated
+    return changes.cite_move(case.receiver)
 
 
 def _other_domain(case: TracedDatagram, switch: str, devices: list[str]) -> str:
@@ -105,6 +119,8 @@ def _other_protocol(case: TracedDatagram, domain: frozenset[str]) -> bool:
 
 def describe_querier_change(case: TracedDatagram, device: str) -> str:
     """Describe when a querier was stopped: ``stopped at 60.0 s ("r1: querier off", line 14)``."""
+    if case.cite(device, "querier"):
+        return _describe_stop(case, device)
     step = case.scene.last_querier_step(device, case.at_s, case.protocol)
     if step is None:
         return "disabled from the start"
@@ -190,21 +206,23 @@ def _standby(case: TracedDatagram, switch: str, gone: str) -> Evidence:
 def _why_inactive(case: TracedDatagram, device: str, config: SnoopingConfig) -> Evidence:
     switch = case.scene.switches[device]
     if not config.snooping:
-        return root_cause(f"the querier on {device} is inactive because snooping is disabled")
+        changed = case.cite(device, "snooping")
+        return root_cause(f"the querier on {device} is inactive because snooping is disabled{changed}")
     if config.querier_yields_to_router_port and config.static_router_ports:
         port = case.towards(device, config.static_router_ports[0])
         return root_cause(
             (
                 f"the querier on {device} is inactive because port "
-                f"{case.scene.label(device, port)} is a static router port"
+                f"{case.scene.label(device, port)} is a static router port{case.cite(device, 'router_ports')}"
             ),
             rules.setting(switch, config, "querier_yields_to_router_port"),
         )
     if config.querier_needs_address and config.querier is not None and config.querier.address.is_unspecified:
-        if fault := inactive_vlan_interface(case.scene.plan, device):
+        if fault := inactive_vlan_interface(case.scene, device):
             return root_cause(f"the querier on {device} is inactive because {fault}")
         return root_cause(
-            f"the querier on {device} is inactive because it has no IP address to send queries from",
+            f"the querier on {device} is inactive because it has no IP address to send queries from"
+            + case.cite(device, "querier", "address"),
             rules.setting(switch, config, "querier_needs_address"),
         )
     return root_cause(f"the querier on {device} is inactive because hosts would reject its source address")
@@ -325,6 +343,11 @@ def _querier_silent_since(case: TracedDatagram, switch: str, device: str, last: 
             return
         yield root_cause(f"the querier on {device} was {_describe_stop(case, device)}")
         return
+    place = device if device in case.scene.switches else case.scene.hosts[device].switch
+    if case.scene.configure_count and place not in case.scene.domain(switch):
+        changed = case.scene.changes.cite_separation(device, switch)
+        yield root_cause(f"the querier on {device} is no longer linked to {switch}{changed}")
+        return
     if why := trace_silent_querier(case, device):
         yield why
         return
@@ -348,11 +371,19 @@ def _describe_stop(case: TracedDatagram, device: str) -> str:
     switch.
     """
     own = case.scene.last_querier_step(device, case.at_s, case.protocol)
-    configured = case.last_step(device, ActionKind.CONFIGURE)
+    configured = None
+    for step in case.scene.until(case.at_s):
+        if step.action.kind is ActionKind.CONFIGURE and step.action.target == device:
+            was_running = case.scene.querier_of(device, math.nextafter(step.at_s, -math.inf), case.protocol)
+            if was_running or not step.configure_number:
+                configured = step
     steps = [step for step in (own, configured) if step is not None]
     if not steps:
         return "never enabled"
-    return f"stopped at {max(steps, key=lambda step: step.at_s).when}"
+    last = max(steps, key=lambda step: step.at_s)
+    if last.configure_number and (changed := case.cite(device, "querier")):
+        return f"stopped at {format_time(last.at_s)}{changed}"
+    return f"stopped at {last.when}"
 
 
 def _single_query(case: TracedDatagram, switch: str, last: Igmp) -> Iterator[Evidence]:
@@ -364,10 +395,13 @@ def _single_query(case: TracedDatagram, switch: str, last: Igmp) -> Iterator[Evi
         querier = case.scene.querier_of(device, case.at_s, case.protocol)
         if querier is not None and querier.address.is_unspecified:
             return
-    for device in sorted(case.scene.domain(switch)):
+    for device in sorted(case.scene.at(last.at_s).domain(switch)):
         querier = case.scene.querier_of(device, last.at_s, case.protocol)
         if querier is not None and querier.address.is_unspecified:
-            yield root_cause(f"the querier on {device} was {_describe_stop(case, device)}")
+            if device in case.scene.domain(switch):
+                yield root_cause(f"the querier on {device} was {_describe_stop(case, device)}")
+            else:
+                yield from _querier_silent_since(case, switch, device, last)
             return
     if describe_programs(case, *case.scene.hosts):
         yield f"no querier of the scenario sends from {last.source}, but a program may have sent the query"

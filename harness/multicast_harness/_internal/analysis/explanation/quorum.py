@@ -27,7 +27,7 @@ _DEVICE_MESSAGE_BYTES = 64
 
 def explain_quorum(history: History, cluster: PlanCorosync, node: str, at_s: float) -> str:
     """State why a node has or lacks quorum. Return an empty string if the run has no quorum records."""
-    scene = NetworkState(history)
+    scene = NetworkState(history, at_s)
     if not history.clusters.is_on(node, at_s):
         return sentences(scene, f"{node} is off")
     if not history.clusters.is_running(node, at_s):
@@ -44,7 +44,7 @@ def explain_quorum(history: History, cluster: PlanCorosync, node: str, at_s: flo
 
 def explain_device_vote(history: History, cluster: PlanCorosync, node: str, at_s: float) -> str:
     """State why a node does not have the vote of the quorum device."""
-    scene = NetworkState(history)
+    scene = NetworkState(history, at_s)
     state = history.clusters.quorum(cluster.number, node, at_s)
     clauses = () if state is None else _QuorumCase(scene, cluster, state, at_s).why_no_device_vote()
     return with_chassis_names(scene, with_port_names(scene, sentences(scene, *clauses)))

@@ -22,6 +22,8 @@ from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.snooping_config import FloodUntil, RelayTo
 from multicast_harness._internal.plan.types.model import End
 
+_RELAY_KEYS = ("relay_reports_to", "relay_records_to")
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ReportLoss:
@@ -120,7 +122,7 @@ def _explain_not_relayed(
         f"reports only to router ports, and {case.towards(switch, onward.near.port)} is not a router port",
         rules.REPORTS_TO_ROUTERS[case.protocol],
         statement=f"{switch} has no router port towards {far.device} and does not forward the membership "
-        f"reports from {case.receiver} to {far.device}",
+        f"reports from {case.receiver} to {far.device}{case.cite(switch, 'snooping', *_RELAY_KEYS)}",
     )
     queries = case.queries(switch)
     if queries and queries[-1].port != onward.near.port and not _is_down(case, switch, queries[-1].port):
@@ -163,7 +165,7 @@ def trace_report_suppression(case: TracedDatagram, switch: str) -> Iterator[Evid
             rule = rules.setting(case.scene.switches[here], config, "relay_reports_to")
             yield root_cause(
                 f"{here} forwards membership reports to every port, so {case.receiver} receives the reports "
-                "of other members and suppresses its own",
+                "of other members and suppresses its own{case.cite(here, *_RELAY_KEYS)}",
                 f"{rules.LEAVES[case.protocol]}; {rule}",
             )
             return

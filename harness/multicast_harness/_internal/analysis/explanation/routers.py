@@ -59,8 +59,14 @@ def _explain_removal(
         return
     if line.cause.kind is not CauseKind.ROUTER_PORT_AGED or config is None or not here:
         lost = f"port {place} on {switch} stopped being a router port at {format_time(line.at_s)}"
-        yield consequence(f"{lost}{in_brackets(line.cause)}", statement=lost)
         cable = case.scene.link_at(switch, line.port)
+        if line.cause.kind is CauseKind.CONFIGURED:
+            changed = case.cite(switch, "router_ports")
+        else:
+            changed = case.scene.cite_link_change(cable, line.at_s)
+        yield consequence(
+            f"{lost}{in_brackets(case.scene.cause_of(line))}{changed}", statement=lost + changed
+        )
         if cable is not None and (down := case.scene.down(cable, case.at_s)):
             yield root_cause(f"the link {cable} has been {down}")
         elif here:
@@ -83,7 +89,9 @@ def _explain_removal(
         sender = f"the querier on {device}" if device else "the querier"
         yield root_cause(
             f"{sender} sends a query every {seconds(querier.query_interval_s)}, but {switch} expires its "
-            f"router port after {seconds(lives_s)}",
+            f"router port after {seconds(lives_s)}"
+            + case.cite(device, "querier")
+            + case.cite(switch, "router_port_interval"),
             rule,
             includes_effect=True,
         )
@@ -123,7 +131,7 @@ def _no_query_there(case: TracedDatagram, switch: str, port: str) -> Iterator[Ev
             f"port {place} has received no query since it started forwarding at {opened.when}; {elsewhere}",
             statement=f"port {place} on {switch} started forwarding at "
             f"{format_time(opened.at_s)} and has not "
-            "received a query yet",
+            f"received a query yet{case.scene.cite_step(opened, case.scene.link_at(switch, port))}",
         )
         yield from trace_no_query_since(case, switch, last)
     else:
@@ -146,7 +154,8 @@ def _queries_that_do_not_count(
             f"and {switch} does not learn router ports from such queries",
             rules.NO_ROUTER_AT_ZERO[case.protocol],
             statement=f"the querier sends from {source}, and {switch} does not learn router ports from "
-            "queries with that source address",
+            "queries with that source address"
+            + case.scene.changes.cite_snooping(sorted(case.scene.domain(switch)), "querier", "address"),
         )
         return
     if lost := explain_lost_election(case, switch, here[-1]):

@@ -4,9 +4,13 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.phrases import format_time
+from multicast_harness._internal.plan.types.actions import SPANNING_TREE_PREFIX
 from multicast_harness._internal.plan.types.model import (
     Action,
+    ActionKind,
+    Plan,
 )
 
 
@@ -16,9 +20,13 @@ class Step:
 
     at_s: float
     action: Action
+    configure_number: int = 0
+    """The number of the ``configure`` step that the action is part of, counted from 1, or else 0."""
 
     def __str__(self) -> str:
         """Format the step: ``"r1: querier off" at 60.0 s (line 14)``."""
+        if self.configure_number:
+            return f"the configure step at {format_time(self.at_s)} (line {self.action.line})"
         return f'"{self.action.text}" at {format_time(self.at_s)} (line {self.action.line})'
 
     @property
@@ -26,4 +34,33 @@ class Step:
         """The time of a timeline step and its location in the scenario file: ``60.0 s ("r1: querier off",
         line 14)``.
         """
+        if self.configure_number:
+            return f"{format_time(self.at_s)} (configure step, line {self.action.line})"
         return f'{format_time(self.at_s)} ("{self.action.text}", line {self.action.line})'
+
+
+def executed_steps(history: History, network: Plan) -> tuple[Step, ...]:
+    """Return the actions that a run executed, in chronological order and with their actual times.
+
+    ``network`` is the run's plan or one of its states, and determines the link ends of the actions.
+    """
+    done = {(acted.at_s, acted.text): acted.at_s + acted.late_s for acted in history.steps}
+    numbers = {(step.at_s, step.line): number for number, step in enumerate(history.plan.configure_steps, 1)}
+    steps = []
+    for action in network.actions:
+        if (action.at_s, action.text) in done:
+            is_reaction = action.text.startswith(SPANNING_TREE_PREFIX)
+            number = 0 if is_reaction else numbers.get((action.at_s, action.line), 0)
+            steps.append(Step(at_s=done[action.at_s, action.text], action=action, configure_number=number))
+    return tuple(sorted(steps, key=lambda step: step.at_s))
+
+
+def configure_times(history: History) -> tuple[float, ...]:
+    """Return the time at which each executed ``configure`` step began to change the network."""
+    if not history.plan.states:
+        return ()
+    steps = executed_steps(history, history.plan)
+    began: dict[int, float] = {}
+    for step in steps:
+        began.setdefault(step.configure_number, step.at_s)
+    return tuple(began[step.configure_number] for step in steps if step.action.kind is ActionKind.RECONFIGURE)

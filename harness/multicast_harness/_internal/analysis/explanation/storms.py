@@ -31,7 +31,7 @@ def trace_storm_control(case: TracedDatagram, end: End) -> Evidence:
         load = f"{comes_s:g} arrive per second, so the excess is dropped"
     return root_cause(
         f"storm control on {end.device} limits port {place} to {limit:g} multicast packets per second "
-        f"(storm_control); {load}",
+        f"(storm_control); {load}{case.cite(end.device, 'storm_control')}",
         rules.SET_BY_SCENARIO,
     )
 

@@ -29,7 +29,7 @@ from multicast_harness._internal.plan.types.impairment import without_redundant_
 from multicast_harness._internal.plan.types.model import ActionKind, Cast, End, PlanStream
 from multicast_harness._internal.scenario.profiles import DataPlane
 
-_HEADERS = {4: 28, 6: 48}
+HEADER_BYTES = {4: 28, 6: 48}
 """Combined size of the IP and UDP headers in bytes (RFC 791 section 3.1, RFC 8200 section 3, RFC 768)."""
 _MESSAGE_DSCP = {"igmp": 48, "mld": 0}
 """The DSCP with which Linux sends membership messages."""
@@ -71,6 +71,14 @@ class TracedDatagram:
     If the callback is None, the outer packet is assumed to be delivered.
     """
 
+    def at(self, at_s: float) -> TracedDatagram:
+        """Return the datagram at another time, in the network of that time."""
+        return replace(self, scene=self.scene.at(at_s), at_s=at_s)
+
+    def cite(self, switch: str, *keys: str) -> str:
+        """Cite the ``configure`` steps that have changed some multicast settings of a device, if any."""
+        return self.scene.changes.cite_snooping((switch,), *keys) if switch in self.scene.switches else ""
+
     @property
     def group(self) -> str:
         """Return the address of the datagram's multicast group."""
@@ -94,7 +102,7 @@ class TracedDatagram:
     @property
     def packet(self) -> int:
         """Return the size in bytes of the IP packet, or of its largest fragment."""
-        whole = self.stream.size + _HEADERS[self.stream.group.version]
+        whole = self.stream.size + HEADER_BYTES[self.stream.group.version]
         return min(whole, self.scene.hosts[self.sender].mtu)
 
     @property

@@ -58,6 +58,16 @@ from multicast_harness._internal.scenario.source.duration import text as seconds
 
 Finding = tuple[str, Iterator[Evidence], str]
 """A switch's forwarding decision as a tuple: its description, the reasons for it, and the cited rule."""
+_SETTINGS_OF_RULES = {
+    ForwardingRule.NOT_SNOOPING: ("snooping",),
+    ForwardingRule.NO_MEMBER: ("snooping",),
+    ForwardingRule.SOURCE_REFUSED: ("snooping", "source_filtering"),
+    ForwardingRule.SPARED: ("no_unregistered_ports",),
+    ForwardingRule.UNREGISTERED_FLOODS: ("unregistered",),
+    ForwardingRule.UNREGISTERED_TO_ROUTERS: ("snooping", "unregistered"),
+    ForwardingRule.UNREGISTERED_DROPPED: ("snooping", "unregistered"),
+}
+"""The scenario keys of the settings without which a switch would not apply a forwarding rule."""
 _MAX_REASONS = 5
 """The maximum number of reasons that are shown as evidence for a switch's forwarding decision.
 
@@ -83,6 +93,10 @@ def switch_hop(case: TracedDatagram, switch: str, port: str) -> Hop:
     rule = plane.rule(case.stream.group, ip_address(case.source), port)
     why, because, cited = _PortRules(case, switch, port, config, tables, plane).explain(rule)
     reasons = tuple(because)
+    cause = _cause(case, rule, why, reasons)
+    changed = case.cite(switch, *_SETTINGS_OF_RULES.get(rule, ()))
+    if changed and changed not in cause:
+        cause = sentences(case.scene, cause, f"the snooping settings of {switch} have changed{changed}")
     return Hop(
         kind=HopKind.SWITCH,
         device=switch,
@@ -92,7 +106,7 @@ def switch_hop(case: TracedDatagram, switch: str, port: str) -> Hop:
         because=tuple(map(str, reasons[:_MAX_REASONS])),
         rule=cited,
         knew=_summarise_tables(case, tables, plane),
-        cause=_cause(case, rule, why, reasons),
+        cause=cause,
     )
 
 

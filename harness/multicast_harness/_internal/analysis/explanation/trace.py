@@ -12,6 +12,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from multicast_harness._internal.analysis.explanation.bonds import describe_active_interface
+from multicast_harness._internal.analysis.explanation.changed_settings import CITATION_PREFIX
 from multicast_harness._internal.analysis.explanation.configured_names import (
     with_configured_names,
     with_port_names,
@@ -76,9 +77,9 @@ def explain(history: History, stream: PlanStream, sender: str, receiver: str, at
 
     If no datagram was scheduled by then, explain why. Raises KeyError if a host is not in the plan.
     """
-    scene = NetworkState(history)
     number = _number(history, stream, at_s)
     due_s = max(stream.sent_at(number), 0.0) if number >= 0 else at_s
+    scene = NetworkState(history, due_s)
     case = TracedDatagram(
         scene=scene, stream=stream, sender=sender, receiver=receiver, at_s=due_s, tracer=hops_between
     )
@@ -91,7 +92,7 @@ def explain(history: History, stream: PlanStream, sender: str, receiver: str, at
         for like in _alternatives(case):
             other = _hops(like, number, delivered)
             if _reaches(other, receiver_too=member) is delivered:
-                hops = other
+                hops, scene = other, like.scene
                 break
     return Explanation(
         stream=stream.name,
@@ -119,7 +120,7 @@ def explain_down_link(
     history: History, cluster: PlanCorosync, number: int, ends: tuple[str, str], at_s: float
 ) -> str:
     """State why the first node in ``ends`` considers a kronosnet link to the second node to be down."""
-    scene = NetworkState(history)
+    scene = NetworkState(history, at_s)
     node, peer = ends
     case = TracedDatagram(
         scene=scene,
@@ -197,7 +198,7 @@ def _alternatives(case: TracedDatagram) -> Iterator[TracedDatagram]:
     multicast.
     """
     for shift_s in (case.scene.history.guard_s, -case.scene.history.guard_s):
-        yield replace(case, at_s=case.at_s + shift_s)
+        yield case.at(case.at_s + shift_s)
     if any(case.is_native(switch) for switch in case.scene.switches):
         yield replace(case, assumed=BridgeAssumption.FLOODS)
         yield replace(case, assumed=BridgeAssumption.PRUNES)
@@ -340,7 +341,7 @@ def _cable_hop(case: TracedDatagram, cable: DirectedLink) -> Hop:
                 passes = False
                 why = (
                     f"the packet of {case.packet} bytes exceeds the MTU of {mtu} on {format_end(end)} and is "
-                    "silently dropped"
+                    f"silently dropped{case.scene.changes.cite_mtu(end)}"
                 )
                 break
     return Hop(
@@ -392,7 +393,12 @@ def _no_path_hop(case: TracedDatagram) -> Hop:
     why, faults = f"there is no layer 2 path from {here} to {there}", separating_faults(case)
     near, far = (access_port(scene, name).device for name in (case.sender, case.receiver))
     reasons = faults or (*_why_unconnected(scene.plan, near, far), *port_vlans(case))
-    cause = sentences(scene, *(faults[:2] or reasons or (why,)))
+    clauses = list(faults[:2] or reasons or (why,))
+    if not any(CITATION_PREFIX in clause for clause in clauses):
+        start = case.enters_at or case.sender
+        changed = scene.changes.cite_separation(start, case.receiver)
+        clauses.append(changed and f"a change has separated {start} from {case.receiver}{changed}")
+    cause = sentences(scene, *clauses)
     return Hop(kind=HopKind.CABLE, device=here, passes=False, why=why, because=reasons, cause=cause)
 
 

@@ -75,7 +75,7 @@ def _know_each_other(case: TracedDatagram, vxlan: PlanVxlan, came_in: str, port:
     Both the start of the run and the time being explained are checked.
     """
     return any(
-        _underlay_drop(replace(case, at_s=at_s), vxlan, near, other, to_many=True) is None
+        _underlay_drop(case.at(at_s), vxlan, near, other, to_many=True) is None
         for at_s in (0.0, case.at_s)
         for near, other in ((came_in, port), (port, came_in))
     )

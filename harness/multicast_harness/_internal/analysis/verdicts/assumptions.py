@@ -13,6 +13,7 @@ from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import ClusterLost
 from multicast_harness._internal.analysis.observations.program_groups import groups_of_programs
 from multicast_harness._internal.analysis.verdicts.host_load import end_time_s
+from multicast_harness._internal.analysis.verdicts.paths import networks_until
 from multicast_harness._internal.analysis.verdicts.vendor_defaults import Domain, Evaluated
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.net.protocols.dialect import Dialect
@@ -198,7 +199,7 @@ def _evaluated(history: History, expectation: Expectation) -> Evaluated:
     until_s = end_time_s(expectation)
     match expectation:
         case ExpectTables():
-            hosts = {host.name: host.switch for host in plan.querying_hosts}
+            hosts = {host.name: host.switch for host in plan.network_at(until_s).querying_hosts}
             return Evaluated(
                 groups=frozenset(group for group, _ in expectation.groups or ()),
                 inspected=frozenset({hosts.get(expectation.switch, expectation.switch)}),
@@ -217,7 +218,10 @@ def _evaluated(history: History, expectation: Expectation) -> Evaluated:
                 groups=groups, senders=parties, receivers=parties, from_s=until_s, until_s=until_s
             )
         case ExpectQueries():
-            switches = frozenset(plan.host(name).switch for name in expectation.hosts)
+            networks = networks_until(plan, until_s)
+            switches = frozenset(
+                network.host(name).switch for network in networks for name in expectation.hosts
+            )
             return Evaluated(inspected=switches, from_s=expectation.from_s, until_s=until_s)
         case ExpectCluster() | ExpectFound() | ExpectReport():
             tool = _tool_of(plan, expectation)

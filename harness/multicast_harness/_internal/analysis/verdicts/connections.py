@@ -6,6 +6,7 @@ from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.verdicts import phrases
 from multicast_harness._internal.analysis.verdicts.finding import Finding
 from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.plan.types.connections import PlanConnections
 from multicast_harness._internal.plan.types.model import ExpectConnections
 
 
@@ -31,6 +32,19 @@ def evaluate_connections(history: History, expectation: ExpectConnections) -> Fi
         expected=expected,
         got=f"{at}: {'; '.join(problems)}",
         conclusion=f'The connections of "{entry.name}" ({entry.service}) fail at {time}: {problems[0]}.',
+        cause=_cause(history, entry, unreached, expectation.at_s),
         only_lost=True,
         receivers=frozenset(node for node, _ in entry.addresses),
     )
+
+
+def _cause(history: History, entry: PlanConnections, unreached: dict[str, list[str]], at_s: float) -> str:
+    """Explain the first failed connection that the network drops, once a step has reconfigured it."""
+    if not history.plan.configure_steps_until(at_s):
+        return ""
+    from multicast_harness._internal.analysis.explanation.connections import explain_connection  # noqa: PLC0415  only for failures
+
+    for sender, receivers in unreached.items():
+        if cause := explain_connection(history, entry, (sender, receivers[0]), at_s):
+            return cause
+    return ""

@@ -8,6 +8,11 @@ from collections.abc import Collection, Iterable
 from multicast_harness._internal.plan.types.model import PeerKind, Plan
 
 
+def networks_until(plan: Plan, until_s: float) -> list[Plan]:
+    """Return the initial network, and the network after each ``configure`` step up to ``until_s``."""
+    return [plan.network_after(steps) for steps in range(len(plan.configure_steps_until(until_s)) + 1)]
+
+
 def reachable_switches(plan: Plan, starts: Iterable[str]) -> frozenset[str]:
     """Return the switches that are reachable from the ``starts`` switches, even over links that are down."""
     if plan.routes or plan.vxlans:

@@ -67,7 +67,7 @@ def _cause(history: History, expectation: ExpectQueries, hosts: Sequence[str]) -
         return ""
     from multicast_harness._internal.analysis.explanation.missing_queries import explain_missing_queries  # noqa: PLC0415  only for failures
 
-    scene = NetworkState(history)
+    scene = NetworkState(history, expectation.until_s)
     reasons = (
         reason
         for host in hosts

@@ -13,11 +13,15 @@ settings.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 
 from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.paths import egress_ports, reachable_switches
+from multicast_harness._internal.analysis.verdicts.paths import (
+    egress_ports,
+    networks_until,
+    reachable_switches,
+)
 from multicast_harness._internal.analysis.verdicts.switch_activity import Activity, replay
 from multicast_harness._internal.net.protocols.dialect import (
     Dialect,
@@ -31,7 +35,7 @@ from multicast_harness._internal.net.protocols.snooping_config import FloodUntil
 from multicast_harness._internal.net.wire.ethernet import multicast_mac
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.net.wire.pim import Hello
-from multicast_harness._internal.plan.types.model import Action, ActionKind, PlanStream
+from multicast_harness._internal.plan.types.model import Action, ActionKind, PlanHost, PlanStream
 from multicast_harness._internal.scenario.profiles import DataPlane
 
 _SMALL_TABLE = 100
@@ -80,16 +84,39 @@ class Domain:
             for group in evaluated.groups | tunnels
             if group.is_multicast and Dialect.of(group) is dialect and not never_pruned(group)
         }
-        starts = {plan.host(name).switch for name in evaluated.senders if self.groups} | evaluated.inspected
-        self._names = reachable_switches(plan, starts) if starts else frozenset()
-        self._hosts = [host for host in plan.hosts if host.switch in self._names]
-        self._ports = egress_ports(plan, evaluated.senders, evaluated.receivers) if self.groups else {}
+        self._networks = networks_until(plan, evaluated.until_s)
+        self._names: set[str] = set()
+        self._ports: dict[str, set[str]] = {}
+        hosts: dict[str, PlanHost] = {}
+        for network in self._networks:
+            starts = {network.host(name).switch for name in evaluated.senders if self.groups}
+            starts |= evaluated.inspected
+            names = reachable_switches(network, starts) if starts else frozenset()
+            self._names |= names
+            hosts.update((host.name, host) for host in network.hosts if host.switch in names)
+            if self.groups:
+                for name, ports in egress_ports(network, evaluated.senders, evaluated.receivers).items():
+                    self._ports.setdefault(name, set()).update(ports)
+        self._hosts = list(hosts.values())
 
     def depends_on(self, name: str, setting: str) -> bool:
         """Return whether changing a profile setting on the named switch could change the verdict."""
         switch = self.switches.get(name)
         if switch is None:
             return False
+        return any(self._uses(version, setting) for version in self._versions_of(switch))
+
+    def _versions_of(self, switch: _Switch) -> Iterator[_Switch]:
+        """Yield a switch once for each configuration that a ``configure`` step gives it.
+
+        The rules examine the first configuration of a switch, so each configuration takes that place.
+        """
+        yield switch
+        later = (network.switch(switch.name).behaviour[self._dialect] for network in self._networks[1:])
+        for config in dict.fromkeys(later):
+            yield replace(switch, configs=(config, *switch.configs))
+
+    def _uses(self, switch: _Switch, setting: str) -> bool:
         rule = _ALWAYS_ACTIVE.get(setting)
         if rule is not None:
             return rule(switch, self)
@@ -267,12 +294,19 @@ class Domain:
     def filters_membership(self) -> bool:
         """Whether a packet filter drops queries or reports, which is harmless only without snooping."""
         queriers = {querier.address for querier in self.queriers}
-        hosts = [host for host in self._hosts if host.firewall or self._plan.switch(host.switch).filters]
-        if not hosts:
+        filtered = []
+        for network in self._networks:
+            hosts = (network.host(host.name) for host in self._hosts)
+            filtered += [
+                (network, host) for host in hosts if host.firewall or network.switch(host.switch).filters
+            ]
+        if not filtered:
             return False
         from multicast_harness._internal.analysis.verdicts.membership_filters import is_filtered  # noqa: PLC0415  most plans have no filters
 
-        return any(is_filtered(self._plan, host, group, queriers) for host in hosts for group in self.groups)
+        return any(
+            is_filtered(network, host, group, queriers) for network, host in filtered for group in self.groups
+        )
 
 
 @dataclass(frozen=True, kw_only=True)

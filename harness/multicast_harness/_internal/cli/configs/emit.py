@@ -51,6 +51,9 @@ def command(file: str, only: str, platform: str | None, wants_json: bool) -> Exi
                 f"{available})"
             )
             raise click.BadParameter(message, param_hint="--switch")
+        if steps := plans[variant.name].configure_steps:
+            note = "the commands create the initial configuration, and do not include the configure steps"
+            click.echo(f"{plans[variant.name].file}:{steps[0].line}: warning: {note}", err=True)
         found[variant.name] = commands_from_defaults(network, only, platform or "")
     if wants_json:
         click.echo(json.dumps({name: as_data(parts) for name, parts in found.items()}, indent=2))

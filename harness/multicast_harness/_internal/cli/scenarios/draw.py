@@ -22,6 +22,7 @@ from multicast_harness._internal.reporting.diagram.layout import lay_out
 from multicast_harness._internal.reporting.diagram.svg import svg
 from multicast_harness._internal.scenario import topology
 from multicast_harness._internal.scenario.loader import SUFFIX
+from multicast_harness._internal.scenario.source.duration import parse
 
 _EXAMPLES = """Draw a scenario's network: its switches, routers and nodes, and the links between them.
 
@@ -56,7 +57,12 @@ _STDOUT = Path("-")
 @click.option(
     "--format", "form", type=click.Choice(list(_WRITERS)), help="Output format. Overrides the file extension."
 )
-def command(file: str, output: Path, form: str | None) -> ExitCode:
+@click.option(
+    "--at",
+    metavar="TIME",
+    help="Draw the network that configure steps have produced by this time. Defaults to the initial network.",
+)
+def command(file: str, output: Path, form: str | None, at: str | None) -> ExitCode:
     """Draw the network of one variant."""
     form = form or _format_of(output)
     if output == _STDOUT and sys.stdout.isatty():
@@ -65,7 +71,7 @@ def command(file: str, output: Path, form: str | None) -> ExitCode:
     plan = _plan(file)
     if plan is None:
         return ExitCode.NOTHING
-    text = _WRITERS[form](lay_out(plan))
+    text = _WRITERS[form](lay_out(plan) if at is None else lay_out(plan, at_s=_parse_time(at)))
     if output == _STDOUT:
         click.echo(text, nl=False)
         return ExitCode.PASSED
@@ -75,6 +81,13 @@ def command(file: str, output: Path, form: str | None) -> ExitCode:
         raise click.BadParameter(str(error), param_hint="-o") from error
     click.echo(f"{output}: wrote the network diagram of {plan.name}", err=True)
     return ExitCode.PASSED
+
+
+def _parse_time(text: str) -> float:
+    try:
+        return parse(text)
+    except ValueError as error:
+        raise click.BadParameter(str(error), param_hint="--at") from error
 
 
 def _format_of(output: Path) -> str:

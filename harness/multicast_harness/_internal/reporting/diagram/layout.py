@@ -9,8 +9,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import pairwise
-from math import ceil, sqrt
+from math import ceil, inf, sqrt
 
+from multicast_harness._internal.analysis.observations.phrases import format_time
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.reporting.diagram.channels import LANE, Bus, Channel, channel_of
 from multicast_harness._internal.reporting.diagram.devices import MAX_NODES, Network, devices_of
@@ -48,12 +49,27 @@ aside for its neighbours.
 """
 
 
-def lay_out(plan: Plan, most_nodes: int = MAX_NODES, *, badges: bool = False) -> Diagram:
+def lay_out(plan: Plan, most_nodes: int = MAX_NODES, *, badges: bool = False, at_s: float = -inf) -> Diagram:
     """Lay out the network diagram of a plan.
 
     If the plan has more than ``most_nodes`` nodes, similar nodes share a box. ``badges`` reserves space for
-    the querier and port badges of the run report.
+    the querier and port badges of the run report. The diagram shows the configuration that is in force at
+    ``at_s``, and by default the initial configuration.
     """
+    return lay_out_state(plan.network_at(at_s), describe_period(plan, at_s), most_nodes, badges=badges)
+
+
+def describe_period(plan: Plan, at_s: float) -> str:
+    """Describe the period of the configuration at ``at_s``. Return "" if the network never changes."""
+    done = plan.configure_steps_until(at_s)
+    later = plan.configure_steps[len(done) :]
+    since = f" from {format_time(done[-1].at_s)}" if done else ""
+    until = f" until {format_time(later[0].at_s)}" if later else ""
+    return f"as configured{since}{until}" if done or later else ""
+
+
+def lay_out_state(plan: Plan, period: str, most_nodes: int = MAX_NODES, *, badges: bool = False) -> Diagram:
+    """Like ``lay_out``, but for the result of ``Plan.network_at``, whose period is stated in the title."""
     network = devices_of(plan, most_nodes, badges=badges)
     parts = [_Part(rows, _tallest(network)).drawn() for rows in rows_of(network)]
     boxes: list[Box] = []
@@ -69,7 +85,8 @@ def lay_out(plan: Plan, most_nodes: int = MAX_NODES, *, badges: bool = False) ->
         x += 2 * _SPACING
         lowest = max(lowest, part.height)
     return Diagram(
-        title=plan.title,
+        title=f"{plan.title} ({period})" if period else plan.title,
+        configuration=period,
         boxes=tuple(boxes),
         lines=tuple(lines),
         width=ceil(widest + _MARGIN),

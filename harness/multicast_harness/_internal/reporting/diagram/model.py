@@ -74,6 +74,8 @@ class Diagram:
     lines: tuple[Line, ...]
     width: float
     height: float
+    configuration: str = ""
+    """The period whose configuration is drawn, if ``configure`` steps change the network."""
 
 
 class HighlightKind(Enum):

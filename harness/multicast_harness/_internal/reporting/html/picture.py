@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from markupsafe import Markup
 
 from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.reporting.diagram.layout import lay_out
+from multicast_harness._internal.reporting.diagram.layout import lay_out_state
 from multicast_harness._internal.reporting.diagram.model import GUESSED_PROFILE, Diagram, Highlight
 from multicast_harness._internal.reporting.diagram.svg import svg
 from multicast_harness._internal.reporting.timeline.summary import format_names
@@ -21,13 +21,14 @@ class MarkedPicture:
 
     svg: Markup
     legend: tuple[tuple[Highlight, str], ...]
+    configuration: str = ""
 
 
-def lay_out_for_customer(plan: Plan) -> Diagram:
-    """Lay out a network whose switches are labelled with their vendors instead of their profiles."""
+def lay_out_for_customer(plan: Plan, period: str = "") -> Diagram:
+    """Like ``lay_out_state``, but label the switches with their vendors instead of their profiles."""
     vendors = {profile: _vendor(profile) for profile in {switch.profile for switch in plan.switches}}
     switches = tuple(replace(switch, profile=vendors[switch.profile]) for switch in plan.switches)
-    return lay_out(replace(plan, switches=switches))
+    return lay_out_state(replace(plan, switches=switches), period)
 
 
 def _vendor(profile: str) -> str:
@@ -53,4 +54,5 @@ def mark_picture(picture: Diagram, *highlights: tuple[Highlight, str]) -> Marked
         if places:
             legend.append((highlight, f"{caption} {', and '.join(places)}"))
     drawn = svg(picture, [highlight for highlight, _ in legend])
-    return MarkedPicture(svg=Markup(drawn), legend=tuple(legend))  # noqa: S704  svg() escapes all text
+    markup = Markup(drawn)  # noqa: S704  svg() escapes all text
+    return MarkedPicture(svg=markup, legend=tuple(legend), configuration=picture.configuration)

@@ -20,7 +20,7 @@ from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.engine.runner.stored_runs import StoredRun, load
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.reporting.diagram.layout import lay_out
+from multicast_harness._internal.reporting.diagram.layout import describe_period, lay_out_state
 from multicast_harness._internal.reporting.diagram.model import Diagram
 from multicast_harness._internal.reporting.diagram.svg import STYLE, svg
 from multicast_harness._internal.reporting.html.assumptions import anonymized, for_customer
@@ -101,9 +101,9 @@ def customer_report(runs: Sequence[Run], advise: Advise, mask: Mask | None = Non
         if mask is not None:
             mask.learn(fixed)
             advice = mask.data(advice)
-    story, plan = _timeline_and_plan(broken, (), mask)
+    story, plan, period = _timeline_and_network(broken, (), mask)
     story = _with_test_result(story, _test_result(run, mask))
-    picture = lay_out_for_customer(plan)
+    picture = lay_out_for_customer(plan, period)
     assumptions = for_customer(assumptions)
     return customer_page(
         replace(story, assumptions=assumptions if mask is None else anonymized(assumptions)), picture, advice
@@ -168,14 +168,17 @@ def _read(folder: Path | None) -> StoredRun | None:
 def _timeline_and_diagram(
     run: StoredRun, notes: tuple[str, ...], mask: Mask | None, suggest: Advise | None
 ) -> TimelineAndDiagram:
-    story, plan = _timeline_and_plan(run, notes, mask, suggest)
-    return story, lay_out(plan, badges=True)
+    story, plan, period = _timeline_and_network(run, notes, mask, suggest)
+    return story, lay_out_state(plan, period, badges=True)
 
 
-def _timeline_and_plan(
+def _timeline_and_network(
     run: StoredRun, notes: tuple[str, ...], mask: Mask | None, suggest: Advise | None = None
-) -> tuple[RunTimeline, Plan]:
-    """Return the timeline and the plan of a run, both anonymised if there is a mask."""
+) -> tuple[RunTimeline, Plan, str]:
+    """Return the timeline of a run and the network to draw, both anonymised if there is a mask.
+
+    The network is that of the explained datagram, or else the final one. The last value describes its period.
+    """
     outcome = run.outcome
     error = str(outcome.error) if outcome.error else "the run was interrupted" if outcome.interrupted else ""
     story = build_timeline(outcome.plan, run.records, outcome.verdicts, remarks=notes, error=error)
@@ -185,10 +188,12 @@ def _timeline_and_plan(
         if mask is not None:
             mask.learn(fixed)
         story = replace(story, summary=replace(summary, action=advice.action))
+    at_s = outcome.plan.duration_s if story.wrong is None else story.wrong.at_s
+    network, period = outcome.plan.network_at(at_s), describe_period(outcome.plan, at_s)
     if mask is None:
-        return story, outcome.plan
+        return story, network, period
     masked_story = replace(mask.data(story), assumptions=anonymized(story.assumptions))
-    return masked_story, mask.data(outcome.plan)
+    return masked_story, mask.data(network), period
 
 
 def _before_and_after(runs: Sequence[StoredRun]) -> tuple[StoredRun, StoredRun] | None:

@@ -6,8 +6,10 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.analysis.explanation import explain
+from multicast_harness._internal.analysis.explanation.changed_settings import describe_settings
 from multicast_harness._internal.analysis.explanation.model import Explanation
 from multicast_harness._internal.analysis.explanation.network_state import NetworkState
+from multicast_harness._internal.analysis.explanation.steps import configure_times, executed_steps
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import (
     ClusterFormed,
@@ -24,6 +26,7 @@ from multicast_harness._internal.analysis.verdicts.model import Status, Verdict,
 from multicast_harness._internal.net.protocols.totem.effects import GatherReason
 from multicast_harness._internal.plan.resolve.device_names import owner_of
 from multicast_harness._internal.plan.types.model import PeerKind, Plan
+from multicast_harness._internal.plan.types.network_states import ChangedSetting
 from multicast_harness._internal.reporting.timeline.device_events import DeviceLogs
 from multicast_harness._internal.reporting.timeline.model import Event, EventKind, Lane, LaneKind, RunTimeline
 from multicast_harness._internal.reporting.timeline.opening import with_opening
@@ -92,6 +95,7 @@ def timeline_from_history(
     turns = reception_changes(pairs)
     happened = [
         *_steps(history, lanes),
+        *_configure_events(history, lanes),
         *log.events(),
         *_knet_events(history, lanes),
         *_clusters(history, lanes),
@@ -174,10 +178,36 @@ def _steps(history: History, lanes: dict[str, str]) -> Iterator[Event]:
     Older run records do not name the affected devices, so the names are then taken from the plan.
     """
     planned = {action.text: action.devices for action in history.plan.actions}
+    internal = _parts_of_configure_steps(history)
     for step in history.steps:
+        if (step.at_s, step.text) in internal:
+            continue
         devices = step.devices or planned.get(step.text, ())
         lane = lanes.get(devices[0], "") if devices else ""
         yield Event(at_s=step.at_s, lane=lane, kind=EventKind.STEP, text=step.text)
+
+
+def _parts_of_configure_steps(history: History) -> set[tuple[float, str]]:
+    """Return the time and text of the actions that carry out ``configure`` steps, such as a VLAN's links."""
+    parts = set()
+    for step in executed_steps(history, history.plan):
+        # A broadcast storm is an effect of the step that its settings do not show.
+        if step.configure_number and step.action.storm is None:
+            parts.add((step.action.at_s, step.action.text))
+    return parts
+
+
+def _configure_events(history: History, lanes: dict[str, str]) -> Iterator[Event]:
+    """Yield an event for each device that an executed ``configure`` step has changed."""
+    executed = history.plan.configure_steps[: len(configure_times(history))]
+    for step in executed:
+        by_device: dict[str, list[ChangedSetting]] = {}
+        for setting in step.settings:
+            by_device.setdefault(setting.device, []).append(setting)
+        for device, settings in by_device.items():
+            lane = device if device in lanes.values() else ""
+            text = f"configure {describe_settings(settings)}"
+            yield Event(at_s=step.at_s, lane=lane, kind=EventKind.STEP, text=text)
 
 
 def _clusters(history: History, lanes: dict[str, str]) -> Iterator[Event]:

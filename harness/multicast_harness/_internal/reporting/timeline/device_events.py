@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.analysis.explanation.network_state import NetworkState
-from multicast_harness._internal.analysis.observations.model import Igmp, Mode
+from multicast_harness._internal.analysis.observations.model import Igmp, Mode, TableUpdate
 from multicast_harness._internal.analysis.observations.phrases import describe_change
 from multicast_harness._internal.analysis.observations.switch_log import Event as Logged
 from multicast_harness._internal.reporting.timeline.model import (
@@ -81,7 +81,9 @@ class DeviceLogs:
         if isinstance(entry, Mode):
             return Event(at_s=entry.at_s, lane=lane, kind=EventKind.FLOODS, text=describe_change(entry))
         _, came, went = _TABLES[entry.table]
-        line = replace(entry, port=self._towards(device, entry.port)) if entry.port else entry
+        line = entry
+        if entry.port:
+            line = replace(entry, port=self._towards(entry), cause=self._scene.cause_of(entry))
         return Event(
             at_s=entry.at_s,
             lane=lane,
@@ -106,8 +108,12 @@ class DeviceLogs:
     def _named(self, address: str) -> str:
         return self._scene.device_with(address) or address
 
-    def _towards(self, device: str, port: str) -> str:
-        peer, label = self._scene.peer(device, port), self._scene.label(device, port)
+    def _towards(self, update: TableUpdate) -> str:
+        device, port, guard_s = update.switch, update.port, self._scene.history.guard_s
+        # A step that moves a host removes the entries of the port that the host had until then.
+        before, after = (self._scene.at(update.at_s + shift_s) for shift_s in (-guard_s, guard_s))
+        peer = after.peer(device, port) or before.peer(device, port)
+        label = self._scene.label(device, port)
         return f"{label} (to {peer})" if peer else label
 
     def _vlan(self, device: str) -> str:

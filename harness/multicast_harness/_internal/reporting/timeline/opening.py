@@ -80,7 +80,8 @@ def _action(story: RunTimeline, plan: Plan, *, is_faulty: bool) -> str:
         return "Remove the reason, and repeat the run."
     if story.status is Status.FAILED or story.role == "fault":
         # The search for a fix needs the model, which cannot run programs, for example.
-        return "Correct the cause and repeat the run." if refusals(plan) else FIND_FIX
+        can_search = not (refusals(plan) or plan.configure_steps)
+        return FIND_FIX if can_search else "Correct the cause and repeat the run."
     return (
         "The scenario expects this interruption, so no change is needed."
         if is_faulty

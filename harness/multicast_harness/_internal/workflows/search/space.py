@@ -10,7 +10,7 @@ from pathlib import Path
 from random import Random
 from typing import NamedTuple
 
-from multicast_harness._internal.errors import ArgumentError
+from multicast_harness._internal.errors import ArgumentError, ScenarioError
 from multicast_harness._internal.name_matching import format_names
 from multicast_harness._internal.plan.build import build_network
 from multicast_harness._internal.plan.resolve.names import ErrorCollector, read_names
@@ -111,6 +111,7 @@ class FaultSpace:
     def __init__(
         self, variant: LoadedVariant, plan: Plan, faults: Faults, default_window: tuple[float, float]
     ) -> None:
+        _reject_configure_steps(variant)
         self.faults = faults
         self.window = faults.window or default_window
         length_s = self.window[1] - self.window[0]
@@ -264,6 +265,17 @@ class FaultSpace:
         size = rng.randint(1, min(len(nodes) // 2, self.faults.max_faulty or len(nodes)))
         sides = [sorted(side, key=self.nodes.index) for side in (nodes[:size], nodes[size:])]
         return _partition(kind, sides, rng.sample(sides, 2) if kind == "one-way" else None)
+
+
+def _reject_configure_steps(variant: LoadedVariant) -> None:
+    """Raise ScenarioError if the timeline changes the links and queriers from which faults are chosen."""
+    for index, step in enumerate(variant.scenario.timeline):
+        if step.configure is not None:
+            message = (
+                "a fault search does not support configure steps; search each configuration as a separate "
+                "variant"
+            )
+            raise ScenarioError((variant.where(("timeline", index)).problem(message),))
 
 
 def _partition(kind: str, sides: list[list[str]], direction: list[list[str]] | None) -> _Template:
