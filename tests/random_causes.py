@@ -11,6 +11,7 @@ from multicast_harness._internal.analysis.explanation.model import Explanation
 from multicast_harness._internal.analysis.explanation.trace import explain
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.engine.runner.predict import predict
+
 from tests.random_changes import PERIOD_S, Data, RandomChanges, plan_from
 
 _SETTLED_S = PERIOD_S - 20
@@ -20,7 +21,7 @@ _HISTORY = re.compile(
 """The parts of a cause that depend on how the network has reached its state."""
 _ROOT_CAUSES = {
     "filter": r"(?:ACL \w+ on port|because port) (\w+)",
-    "link": r"the link (\S+ - \S+)",
+    "link": r"the link (\S+) - (\S+)",
     "inactive querier": r"querier on (\w+)[^.]* is inactive",
     "no querier": r"no querier in|runs an IGMP querier|was stopped|no longer linked",
 }
@@ -62,7 +63,9 @@ def compare_losses(changes: RandomChanges) -> Iterator[ComparedLoss]:
                             number=number,
                             found=found,
                             alone=explain(alone, stream, sender, receiver, _SETTLED_S),
-                            is_new=bool(explain(history, stream, sender, receiver, at_s - PERIOD_S).delivered),
+                            is_new=bool(
+                                explain(history, stream, sender, receiver, at_s - PERIOD_S).delivered
+                            ),
                         )
 
 
@@ -84,5 +87,5 @@ def cause_of(found: Explanation) -> tuple[str, ...]:
         return (stop.kind.value, stop.device, *(_HISTORY.sub("", text) for text in (stop.why, *stop.because)))
     for kind, pattern in _ROOT_CAUSES.items():
         if match := re.search(pattern, _HISTORY.sub("", found.summary), re.IGNORECASE):
-            return (kind, *match.groups())
+            return (kind, *sorted(match.groups()))
     return ("unknown", stop.device)

@@ -128,6 +128,17 @@ class ChangedSettings:
                 found += self._below(chassis, "ports", name, key)
         return self._format(found)
 
+    def cite_live_ports(self, nodes: Collection[str]) -> str:
+        """Cite the last step that has changed a port setting that the Linux state of a node must match."""
+        found = []
+        for port in self._network.live_ports:
+            if self._plan.host(port.members[0].host).owner in nodes:
+                for chassis, name in self._names_of_live_port(port):
+                    for key in (*_VLAN_KEYS, *_CHANNEL_KEYS, "mtu"):
+                        found += self._below(chassis, "ports", name, key)
+        last = max((number for number, _ in found), default=0)
+        return self._format(change for change in found if change[0] == last)
+
     # --- links and paths ------------------------------------------------------------------------------------
 
     def cite_fault(self, fault: Disconnection) -> str:

@@ -5,8 +5,9 @@ from __future__ import annotations
 from socket import IPPROTO_TCP, IPPROTO_UDP
 
 from multicast_harness._internal.analysis.explanation.configured_names import with_port_names
+from multicast_harness._internal.analysis.explanation.firewalls import trace_linux_state
 from multicast_harness._internal.analysis.explanation.network_state import NetworkState
-from multicast_harness._internal.analysis.explanation.reasons import with_chassis_names
+from multicast_harness._internal.analysis.explanation.reasons import sentences, with_chassis_names
 from multicast_harness._internal.analysis.explanation.subject import HEADER_BYTES, TracedDatagram
 from multicast_harness._internal.analysis.explanation.trace import hops_between
 from multicast_harness._internal.analysis.observations.history import History
@@ -20,8 +21,8 @@ _PROTOCOLS = {"tcp": IPPROTO_TCP, "udp": IPPROTO_UDP, "vrrp": 112}
 def explain_connection(history: History, entry: PlanConnections, pair: tuple[str, str], at_s: float) -> str:
     """State which link or switch drops the packets of a connection.
 
-    Return an empty string if no hop is certain to drop them. The hosts' own state is not evaluated, and
-    neither is snooping.
+    If no hop is certain to drop them, name the changed ports that the hosts' state may not match, or return
+    an empty string. Snooping is not evaluated.
     """
     scene = NetworkState(history, at_s)
     sender, receiver = pair
@@ -40,7 +41,9 @@ def explain_connection(history: History, entry: PlanConnections, pair: tuple[str
         tracer=hops_between,
     )
     stop = next((hop for hop in hops_between(case) if hop.passes is False), None)
-    return "" if stop is None else with_chassis_names(scene, with_port_names(scene, stop.cause))
+    if stop is not None:
+        return with_chassis_names(scene, with_port_names(scene, stop.cause))
+    return sentences(scene, str(trace_linux_state(case))) if scene.changes.cite_live_ports(pair) else ""
 
 
 def _probe_stream(entry: PlanConnections, address: Address, at_s: float) -> PlanStream:

@@ -144,9 +144,11 @@ def trace_linux_state(case: TracedDatagram, *names: str) -> Evidence:
     owners = dict.fromkeys(host.owner for host in hosts if host.has_linux_state or host.owner in changed)
     if not owners:
         return ""
+    changed_ports = scene.changes.cite_live_ports(owners)
+    mismatch = changed_ports and f"; they may not match the changed switch ports{changed_ports}"
     return root_cause(
         f'the "linux" commands and files of {format_names(owners)} are a possible cause, but this '
-        "explanation cannot evaluate them",
+        f"explanation cannot evaluate them{mismatch}",
         includes_effect=True,
     )
 

@@ -246,13 +246,21 @@ def _awaits_query(case: TracedDatagram, switch: str, since_s: float) -> Iterator
     response_s = response_time_s(case, last.source)
     if reasons := tuple(trace_unanswered_queries(case, last.source)):
         yield from reasons
-    elif case.scene.configure_count and (lost := tuple(trace_lost_queries(case, switch, case.receiver))):
-        yield from lost  # a step that has removed the entry may also have filtered the queries
+    elif case.scene.configure_count and (lost := _lost_exchange(case, switch, last.source)):
+        yield from lost  # the step that has removed the entry may also have added a filter
     elif case.at_s - last.at_s <= response_s + 1:
         yield root_cause(
             f"{case.receiver} was queried at {format_time(last.at_s)} and may take up to "
             f"{seconds(response_s)} to answer"
         )
+
+
+def _lost_exchange(case: TracedDatagram, switch: str, querier: str) -> tuple[Evidence, ...]:
+    """Explain where a querier's queries to the receiver, or the receiver's reports to a switch, are lost."""
+    device = case.scene.device_with(querier) or switch
+    if lost := tuple(trace_lost_queries(case, device, case.receiver)):
+        return lost
+    return next((loss.reasons for loss in lost_reports(case, switch) if loss.reasons), ())
 
 
 def _pruned_for_another_querier(case: TracedDatagram, switch: str) -> tuple[Evidence, ...]:

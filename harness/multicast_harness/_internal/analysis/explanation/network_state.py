@@ -210,7 +210,11 @@ class NetworkState:
 
     def cause_of(self, update: TableUpdate) -> Cause:
         """Return the cause of a table update. The records describe a port that leaves a VLAN as down."""
-        if update.cause.kind is CauseKind.PORT_DOWN and self._configure_times and update.switch in self.switches:
+        if (
+            update.cause.kind is CauseKind.PORT_DOWN
+            and self._configure_times
+            and update.switch in self.switches
+        ):
             state = self.at(update.at_s + self.history.guard_s)
             if all(port.name != update.port for port in state.switches[update.switch].ports):
                 return Cause(kind=CauseKind.UNKNOWN, text="the port was reconfigured")

@@ -397,7 +397,7 @@ def _no_path_hop(case: TracedDatagram) -> Hop:
     if not any(CITATION_PREFIX in clause for clause in clauses):
         start = case.enters_at or case.sender
         changed = scene.changes.cite_separation(start, case.receiver)
-        clauses.append(changed and f"a change has separated {start} from {case.receiver}{changed}")
+        clauses.append(changed and f"the new configuration separates {start} from {case.receiver}{changed}")
     cause = sentences(scene, *clauses)
     return Hop(kind=HopKind.CABLE, device=here, passes=False, why=why, because=reasons, cause=cause)
 
