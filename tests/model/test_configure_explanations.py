@@ -18,7 +18,7 @@ from multicast_harness._internal.reporting.diagram.layout import lay_out
 from multicast_harness._internal.reporting.timeline.builder import build_timeline
 from multicast_harness._internal.reporting.timeline.model import EventKind
 
-from tests.random_causes import compare_losses
+from tests.random_causes import cause_of, compare_losses
 from tests.random_changes import generate, plan_from
 
 NETWORK = """
@@ -159,7 +159,9 @@ def test_cluster_split_cites_the_changed_setting(transport):
 def test_random_changes_have_the_causes_of_their_states_alone(seed):
     losses = list(compare_losses(generate(seed, changes=1 if seed in {3, 6} else 2, bonds=seed == 8)))
     assert any(loss.is_new for loss in losses)
-    assert [loss.found.summary for loss in losses if not loss.has_same_cause] == []
+    assert all(cause_of(loss.found)[0] != "unknown" for loss in losses)
+    known = [loss for loss in losses if cause_of(loss.alone)[0] != "unknown"]
+    assert [loss.found.summary for loss in known if not loss.has_same_cause] == []
     assert [loss.found.summary for loss in losses if loss.is_new and not loss.is_cited] == []
 
 

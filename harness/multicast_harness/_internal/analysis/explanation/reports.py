@@ -165,7 +165,7 @@ def trace_report_suppression(case: TracedDatagram, switch: str) -> Iterator[Evid
             rule = rules.setting(case.scene.switches[here], config, "relay_reports_to")
             yield root_cause(
                 f"{here} forwards membership reports to every port, so {case.receiver} receives the reports "
-                "of other members and suppresses its own{case.cite(here, *_RELAY_KEYS)}",
+                f"of other members and suppresses its own{case.cite(here, *_RELAY_KEYS)}",
                 f"{rules.LEAVES[case.protocol]}; {rule}",
             )
             return
