@@ -329,3 +329,49 @@ def test_access_ports_carry_bonds_without_lacp_but_no_tagged_frames(tmp_path, ti
     }
     expect = [deliver("untagged", "all", 1, 4), deliver("tagged", "none", 1, 4)]
     check(tmp_path, access_ports(**nodes), 5, traffic=traffic, timeline=timeline, expect=expect)
+
+
+PAIR = {"mesh": {"mesh": ["n1", "n2"], "group": "239.1.1.1", "interval": "200ms"}}
+
+
+def test_port_channel_stays_up_while_its_members_are_replaced(tmp_path):
+    network = access_ports(
+        n1=bonded_host("sw:g1", "sw:g2", LACP_BOND, "10.0.10.1/24"),
+        n2={"on": "sw:g3", "address": "10.0.10.2/24"},
+    )
+    shut = {"vlan": 10, "state": "down"}
+    channel = {"vlan": 10, "members": ["g1"], "lacp": "active", "lacp_rate": "fast"}
+    network["switches"]["sw"]["ports"] = {"Po1": channel, "g2": shut, "g3": {"vlan": 10}}
+    timeline = [
+        ports(2, "sw", g2=None, Po1={"members": ["g1", "g2"]}),
+        ports(10, "sw", g1=shut, Po1={"members": ["g2"]}),
+        ports(14, "sw", Po1={"lacp": "off"}),
+        ports(20, "sw", Po1={"lacp": "active"}),
+    ]
+    expect = [unicast("mesh", "all", *period) for period in ((0, 9.9), (10.6, 13.9), (25, 27))]
+    outcome = check(tmp_path, network, 28, traffic=PAIR, timeline=timeline, expect=expect)
+    assert states(outcome, "n1.e2").count("forwarding") == 2
+
+
+def test_forward_delay_starts_again_if_the_link_flaps(tmp_path):
+    network = access_ports(n1=bridged_host(1, "sw:g1"), n2=bridged_host(2, "sw:g2"))
+    timeline = [
+        ports(1, "sw", g1={"state": "down", "portfast": False}),
+        ports(2, "sw", g1={"state": "up"}),
+        {"at": "10s", "link_down": "n1"},
+        {"at": "12s", "link_up": "n1"},
+    ]
+    expect = [deliver("mesh", "none", 1.1, 41.9, by="multicast"), unicast("mesh", "all", 44, 45)]
+    check(tmp_path, network, 46, traffic=PAIR, timeline=timeline, expect=expect)
+
+
+def test_broadcast_bond_survives_the_loss_of_one_of_two_separate_switches(tmp_path):
+    switch = {"profile": "class-d", "mtu": 9000, "ports": {"g1": {"vlan": 1}, "g2": {"vlan": 1}}}
+    nodes = {}
+    for number in (1, 2):
+        nodes[f"n{number}"] = bonded_host(
+            f"sw1:g{number}", f"sw2:g{number}", "mode broadcast", f"10.0.10.{number}/24"
+        )
+    network = {"switches": {"sw": switch | {"count": 2}}, "nodes": nodes}
+    timeline = [{"at": "2s", "power_off": "sw1"}]
+    check(tmp_path, network, 5, traffic=PAIR, timeline=timeline, expect=[unicast("mesh", "all", 0, 4)])

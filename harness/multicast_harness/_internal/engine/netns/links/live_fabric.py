@@ -209,7 +209,7 @@ class LiveFabric(VlanFabric):
             in_bond = layers.BondMember(message)
             if link_states.link_state(message).oper_state is not OperState.UP:
                 states.append(PortStatus.DOWN)
-            elif in_bond.awaits_link_monitor:
+            elif in_bond.awaits_link_monitor or (port.runs_lacp and not in_bond.has_lacp_state):
                 states.append(PortStatus.NEGOTIATING)
             elif in_bond.is_expired:
                 states.append(PortStatus.EXPIRED)

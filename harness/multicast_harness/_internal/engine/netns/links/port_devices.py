@@ -55,7 +55,7 @@ class PortDevices:
         mac = messages.mac_field(f"02:cb:01:00:{number >> 8:02x}:{number & 255:02x}")
         options = layers.port_channel_options(self.port.lacp, is_fast=self.port.is_fast)
         bond = layers.new_bond(self._outer, name, mac, MAX_MTU, options)
-        return [bond, messages.set_link(self._outer, up=True), *self._join_bridge(self._outer)]
+        return [bond, *self._join_bridge(self._outer)]
 
     def release(self, successor: LivePort | None) -> None:
         """Detach the members and VLANs that ``successor`` lacks. None detaches all of them.
@@ -88,12 +88,15 @@ class PortDevices:
             # The kernel accepts these options only while the bond is down. The members keep their carriers.
             batch.append(messages.set_link(self._outer, up=False))
             batch.append(layers.set_lacp(self._outer, port.lacp, is_fast=port.is_fast))
-            batch.append(messages.set_link(self._outer, up=True))
         self.port = port
         for member, index in members.items():
             if member not in self._members:
                 self._members[member] = index
                 batch += self._add_member(index)
+        if self.is_bond:
+            # A bond that is up before its first member joins delays LACP by 8 s, which a switch does not
+            # (AD_AGGREGATOR_SELECTION_TIMER).
+            batch.append(messages.set_link(self._outer, up=True))
         for vlan, index in vlans.items():
             if vlan not in self._vlans and (self._filters_vlans or not vlan.tag):
                 self._vlans[vlan] = index

@@ -208,6 +208,11 @@ class BondMember:
             self._fields = _nested(info[_IFLA_INFO_SLAVE_DATA])
 
     @property
+    def has_lacp_state(self) -> bool:
+        """Whether LACP runs on the member. It starts up to 100 ms after the member has joined the bond."""
+        return _ACTOR_PORT_STATE in self._fields
+
+    @property
     def is_negotiating(self) -> bool:
         """Whether the member runs LACP, and at least one end does not use it yet."""
         states = self._lacp_states()
@@ -225,7 +230,7 @@ class BondMember:
 
     def _lacp_states(self) -> tuple[int, ...]:
         """Return the port states of the actor and the partner, or an empty tuple without LACP."""
-        if _ACTOR_PORT_STATE not in self._fields:
+        if not self.has_lacp_state:
             return ()
         return tuple(self._fields.get(kind, b"\0")[0] for kind in (_ACTOR_PORT_STATE, _PARTNER_PORT_STATE))
 
