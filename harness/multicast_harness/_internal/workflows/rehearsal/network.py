@@ -12,7 +12,7 @@ from ipaddress import IPv4Network
 from itertools import islice
 from typing import Any
 
-from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.draft.site_network.builder import (
     SiteNetwork,
     build_network,
@@ -23,7 +23,9 @@ from multicast_harness._internal.ingest.draft.site_network.switches import Switc
 from multicast_harness._internal.ingest.draft.site_network.wiring import STAND_IN, Card
 from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
 from multicast_harness._internal.site.port_index import member_vlans
+from multicast_harness._internal.text import abbreviate
 from multicast_harness._internal.workflows.replica.linux_states import Section
+from multicast_harness._internal.workflows.replica.site_replica import SOURCE
 from multicast_harness._internal.workflows.rollout.needs.state import SiteState, link_addresses
 from multicast_harness._internal.workflows.scenario_data import OneLine, variant_changes
 
@@ -31,6 +33,7 @@ LinkName = str | tuple[str, ...]
 _PLACEHOLDERS = IPv4Network("198.19.0.0/16")
 """The addresses that the scenario gives to the cards. The hosts' commands assign the real addresses."""
 _MAX_PREFIX_LENGTH = 24
+_MAX_NAMED = 3
 _CITATIONS = frozenset({"lines", "line"})
 
 
@@ -67,9 +70,20 @@ class RehearsalNetwork:
 
     @property
     def assumptions(self) -> Iterator[Assumption]:
-        """The guesses of the builder for all states."""
+        """The guesses of the builder for all states, and the inferred direct cables."""
         for network in self._networks.values():
             yield from network.assumptions
+        cables = [
+            f"{near.host} {near.name} to {far.host} {far.name}"
+            for near, far in self._peers.items()
+            if near < far
+        ]
+        if cables:
+            reason = (
+                f"direct cables are assumed to lead from {abbreviate(cables, _MAX_NAMED)}, because these "
+                "cards are configured as a mesh and have no known switch port"
+            )
+            yield AssumptionCode.REPLICA_STAND_IN.assumption(file=SOURCE, reason=reason)
 
     def section(self, state: SiteState) -> Section:
         """Return the network of a state, without the hosts' own configuration."""
