@@ -157,3 +157,11 @@ def test_encrypted_udpu_fails_on_a_site_that_runs_corosync_3():
 
     assert report.exit_code is ExitCode.FAILED
     assert [line.line for found in report.result.rejections for line in found.responsible] == [4]
+
+
+@pytest.mark.parametrize(("version", "is_rejected"), [("2.4.4", False), ("3.1.7", True)])
+def test_reported_version_decides_whether_encrypted_udpu_is_valid(version, is_rejected):
+    output = f"root@n1:~# corosync -v\nCorosync Cluster Engine, version '{version}'\n"
+    write_site("old", corosync_conf("secauth: on\ntransport: udpu\n") | {"n1/version.txt": output})
+
+    assert bool(check_change("old", "old", lab=False).result.rejections) is is_rejected

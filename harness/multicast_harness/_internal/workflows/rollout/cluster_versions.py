@@ -75,7 +75,7 @@ def resolve_clusters(sites: Sequence[Site]) -> list[ClusterConfig]:
 def version_errors(old: Site, new: Site) -> Iterator[Problem]:
     """Yield the settings of NEW that need corosync 2, although the site evidently runs corosync 3."""
     file = choose_cluster(new.files)
-    if old.cluster is None or file is None or file.cluster is None or file.cluster == old.cluster:
+    if old.cluster is None or file is None or file.cluster is None:
         return
     installed = installed_version(old)
     # Only corosync 3 has kronosnet, which is also its default transport.

@@ -91,7 +91,7 @@ class DeliberateMoves:
                 and self._check.after.needs.get(name, result).health is Health.HEALTHY
             ):
                 disconnected.update(node for pair in result.pairs for node in pair)
-        lines = set()
+        lines: set[tuple[str, int]] = set()
         for card, cable in self._old.cables.items():
             old, new = (state.switches.get(cable.switch) for state in (self._old, self._new))
             if (
