@@ -1,6 +1,7 @@
 """Hosts whose Open vSwitch is built from /etc/network/interfaces, on the real daemon."""
 
 import json
+from itertools import pairwise
 
 import pytest
 from multicast_harness._internal.analysis.observations.history import History
@@ -78,9 +79,8 @@ def probe(folder, backend: str, timeline: list[dict], times_s: list[int]) -> lis
 
 @pytest.mark.usefixtures("kernel")
 def test_daemon_follows_changes_and_starts_again_after_a_reset(tmp_path):
-    timeline = []
-    for number in range(1, len(STATES)):
-        timeline.append(change(number * STEP_S, STATES[number - 1][0], STATES[number][0]))
+    changes = enumerate(pairwise(text for text, _ in STATES), 1)
+    timeline = [change(number * STEP_S, old, new) for number, (old, new) in changes]
     crash_s = len(STATES) * STEP_S
     timeline += [{"at": f"{crash_s}s", "crash": "n2"}, {"at": f"{crash_s + STEP_S}s", "boot": "n2"}]
     expected = [*(is_reachable for _, is_reachable in STATES), False, True]
