@@ -7,7 +7,7 @@ from multicast_harness import rehearse
 from multicast_harness._internal.workflows.replica.site_replica import plan_of
 
 from tests.unit.workflows.rehearsal.generated_sites import Site, Uplink
-from tests.unit.workflows.rehearsal.test_multicast_prediction import WITHOUT_QUERIER, with_querier
+from tests.unit.workflows.rehearsal.test_multicast_prediction import WITHOUT_QUERIER, with_querier, with_rule
 
 pytestmark = pytest.mark.slow
 MEMBERSHIP_S = 260
@@ -100,3 +100,16 @@ def test_verdict_names_a_trunk_that_may_lead_to_a_querier(tmp_path, has_unknown_
 
     assert result.status == "failed"
     assert (port in result.verdict) is has_unknown_trunk
+
+
+@pytest.mark.parametrize(("old_rule", "status"), [("", "unverified"), ("-A INPUT -p gre -j DROP", "failed")])
+def test_first_firewall_rules_may_drop_other_connections(tmp_path, old_rule, status):
+    rules = (
+        "-A INPUT -m state --state ESTABLISHED -j ACCEPT",
+        "-A INPUT -s 10.0.0.0/24 -j ACCEPT",
+        "-A INPUT -j DROP",
+    )
+
+    result = predict(tmp_path, with_rule(Site(), old_rule), with_rule(Site(), "\n".join(rules)))
+
+    assert result.status == status

@@ -6,13 +6,14 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from ipaddress import ip_interface
+from itertools import product
 
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.ingest.node_firewalls.loading import LabRules
 from multicast_harness._internal.net.protocols.firewall.outcomes import matched_interfaces_and_sources
 from multicast_harness._internal.net.protocols.firewall.packet import INTERFACE, Direction, OwnAddress, Packet
 from multicast_harness._internal.net.protocols.firewall.packet_state import IpSet
-from multicast_harness._internal.net.protocols.firewall.rules import Ruleset, TooManyRulesError
+from multicast_harness._internal.net.protocols.firewall.rules import IP_HOOKS, Ruleset, TooManyRulesError
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 
 _OTHER_INTERFACE = "?"
@@ -73,6 +74,14 @@ class NodeFirewall:
     def assumptions(self) -> tuple[Assumption, ...]:
         """The guesses, the input that is not understood, and the rules that ``commands`` omits."""
         return tuple(dict.fromkeys((*self._assumptions, *self._gaps, *self.lab_rules.omissions)))
+
+    @property
+    def is_empty(self) -> bool:
+        """Whether all built-in chains have no rules and accept every packet, as after a flush."""
+        for rules, version, hook in product(self._filters, (4, 6), IP_HOOKS):
+            if any(chain.rules or not chain.accepts for chain, _ in rules.ruleset.base_chains(version, hook)):
+                return False
+        return not self._gaps
 
     def decide(self, direction: Direction, packet: Packet) -> Decision:
         """Return whether a packet passes. If its interface is empty, it may use any interface but lo."""

@@ -58,6 +58,8 @@ class StepResult:
     inquorate: Mapping[str, Sequence[_Period]] = field(default_factory=dict)
     stalls: Mapping[str, Sequence[_Period]] = field(default_factory=dict)
     deadline_s: float | None = None
+    was_down: bool = False
+    """Whether no node worked before the step, so that the step cannot interrupt anything."""
 
 
 def predict(slots: Sequence[Slot], assessments: Sequence[Assessment]) -> list[StepResult]:
@@ -117,11 +119,18 @@ class Observer:
 
     def _working(self, slot: Slot) -> set[str]:
         """Return the nodes that work just before a step is checked. No node works during a split brain."""
-        since_s = max(slot.at_s, slot.check_s - self._availability.regular_s - _RECOVERY_S)
-        names = {node: node for node in self._cluster.hosts}
-        health = measure_health(self._history, self._cluster, (since_s, slot.check_s), names)
-        working = set(filter(health.is_working, slot.transition.after.running))
-        return set() if self._is_split(slot, working) else working
+        state = slot.transition.after
+        # A node that misses multicast keeps the other nodes forming new rings, with quiet periods in between.
+        may_flap = uses_multicast(state) and not Assessment(state).membership.is_whole
+        length_s = self._availability.regular_s + (new_ring_s(state) if may_flap else _RECOVERY_S)
+        period_s = max(slot.at_s, slot.check_s - length_s), slot.check_s
+        health = measure_health(
+            self._history, self._cluster, period_s, {node: node for node in self._cluster.hosts}
+        )
+        working = set(filter(health.is_working, state.running))
+        if self._is_split(slot, working) or (may_flap and health.symptom.is_stalled):
+            return set()
+        return working
 
     def _observe(self, predicted: StepResult) -> StepResult:
         slot = predicted.slot
@@ -148,6 +157,7 @@ class Observer:
             resolution_s=self._availability.regular_s,
             inquorate={node: periods for node, periods in inquorate.items() if periods},
             stalls=stalls,
+            was_down=bool(running) and self._excused.issuperset(running),
         )
         result = self._with_fencing(result, since_s)
         harm = self._harm(result, outside)

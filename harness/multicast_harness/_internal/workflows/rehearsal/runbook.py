@@ -101,6 +101,8 @@ class RunbookStep:
         result, parts = self.result, []
         if not result.slot.transition.after.running:
             parts.append("the cluster is stopped")
+        elif result.was_down:
+            parts.append("the cluster is already broken")
         elif result.stall_s is not None:
             parts.append(_describe_stall(result))
         if result.fencing is not None and result.fencing.margin_s is not None:

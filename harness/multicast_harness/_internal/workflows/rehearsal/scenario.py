@@ -30,7 +30,7 @@ from multicast_harness._internal.workflows.replica.kernel_state.daemon_files imp
 )
 from multicast_harness._internal.workflows.replica.linux_states import Section, format_commands
 from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment
-from multicast_harness._internal.workflows.rollout.needs.state import SiteState, parse_address
+from multicast_harness._internal.workflows.rollout.needs.state import SiteState, link_addresses, parse_address
 from multicast_harness._internal.workflows.rollout.ordering.steps import Action
 from multicast_harness._internal.workflows.rollout.ordering.transients import LINK_RESTART_S, restarts_link
 from multicast_harness._internal.workflows.scenario_data import BlockList, OneLine
@@ -39,6 +39,8 @@ from multicast_harness._internal.workflows.trial import duration
 CLUSTER = "cluster"
 
 _SHUTDOWN_S = 2.0
+_JOIN_S = 5
+"""The time within which corosync joins its group."""
 _MESSAGE_BYTES = 8000
 _HOST_SYSCTLS = (
     "ipv4.conf.all.rp_filter=0",
@@ -87,6 +89,7 @@ class RehearsalScenario:
             OneLine(at="0s", power_off=name) for name in self._network.switches_off(start)
         ]
         timeline += (OneLine(at="0s", stop_corosync=node) for node in self.nodes if node not in start.running)
+        timeline += _ageing_steps(self.slots[0])
         for number, slot in enumerate(self.slots[1:], 1):
             timeline += self._steps(number, slot)
         if not any("configure" in step for step in timeline):
@@ -131,6 +134,8 @@ class RehearsalScenario:
             "messages": messages,
             "size": _MESSAGE_BYTES,
         }
+        if ageing_s := self.slots[0].ageing_s:
+            section["starts"] = OneLine(dict.fromkeys(states[0].running, duration(ageing_s)))
         for state in states:
             for config in state.running.values():
                 device = config.quorum.device
@@ -246,6 +251,34 @@ class RehearsalScenario:
             yield OneLine(at_end, device_vote="all")
         for names in self.probes.names.get(last.check_s, {}).values():
             yield from (OneLine(connects=name, at=duration(last.check_s)) for name in names)
+
+
+def _ageing_steps(first: Slot) -> list[Section]:
+    """Return the steps that keep each node in corosync's group until shortly after corosync has started.
+
+    The memberships expire meanwhile, and corosync's own join sends no new report. The cluster therefore
+    starts in the state that a fault has after a while. This is faster than running corosync until it fails,
+    which can also crash it.
+    """
+    joins: list[Section] = []
+    leaves: list[Section] = []
+    state = first.transition.after
+    if not first.ageing_s:
+        return []
+    for node, config in state.running.items():
+        address = next(iter(link_addresses(config, node).values()), None)
+        own = None if address is None else state.hosts[node].find(address)
+        group = parse_address(config.rings[0].group) if config.transport.needs_multicast else None
+        if own is None or group is None:
+            continue
+        place = (f"{group}/{group.max_prefixlen}", "dev", own.interface)
+        for steps, at_s, words in (
+            (joins, 0, ("add", *place, "autojoin")),
+            (leaves, first.ageing_s + _JOIN_S, ("del", *place)),
+        ):
+            commands = format_commands([command("ip", "address", *words)])
+            steps.append(OneLine(at=duration(at_s), linux={"node": node, "commands": commands}))
+    return [*joins, *leaves]
 
 
 def _firewall_commands(old: NodeFirewall | None, new: NodeFirewall | None) -> list[LinuxCommand]:

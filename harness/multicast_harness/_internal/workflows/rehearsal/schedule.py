@@ -50,6 +50,8 @@ class Slot:
     phases: tuple[Phase, ...] = ()
     is_final_restart: bool = False
     is_cut_short: bool = False
+    ageing_s: int = 0
+    """In the first slot, the time for which the nodes' memberships age before corosync starts."""
 
     @property
     def end_s(self) -> int:
@@ -61,7 +63,7 @@ def schedule(
     start: SiteState, transitions: Sequence[Transition], timers: MulticastTimers, *, ends_with_restarts: bool
 ) -> list[Slot]:
     """Return a slot for the start of the cluster, and one for each step."""
-    slots = [Slot(transition=perform(start, Step(text="")), at_s=0, check_s=_start_s(start, timers))]
+    slots = [_first_slot(start, timers)]
     # Joining a group makes multicast work until the membership expires, even in a faulty network.
     settled = _group_members(start)
     has_new_joins = True
@@ -93,13 +95,15 @@ def _has_link_outage(state: SiteState) -> bool:
     return any(need.is_outage for name, need in needs.items() if name.startswith("link"))
 
 
-def _start_s(start: SiteState, timers: MulticastTimers) -> int:
-    """Return the time after which the cluster is in the state that it has before the rollout."""
+def _first_slot(start: SiteState, timers: MulticastTimers) -> Slot:
+    """Return the slot in which the cluster reaches the state that it has before the rollout."""
     has_pacemaker = start.setting.policy in {"pacemaker", "sbd"}
     start_s = _START_S + _PACEMAKER_S * has_pacemaker + _DEVICE_S * _has_device(start) + _token_s(start)
+    ageing_s = 0
     if not Assessment(start).membership.is_whole:  # A repair begins when the fault has had its effect.
-        start_s += timers.settling_s(start, start)
-    return math.ceil(start_s)
+        ageing_s = math.ceil(timers.settling_s(start, start))
+    transition = perform(start, Step(text=""))
+    return Slot(transition=transition, at_s=0, check_s=ageing_s + math.ceil(start_s), ageing_s=ageing_s)
 
 
 def _next_slot(previous: Slot, transition: Transition, expiry_s: float) -> Slot:

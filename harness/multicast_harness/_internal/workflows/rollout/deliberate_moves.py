@@ -161,7 +161,8 @@ class DeliberateMoves:
                 self._new.firewall(node),
                 self._new.management_address(node),
             )
-            if (old is None or not old.commands) and new is not None and isinstance(source, IPv4Address):
+            was_open = old is None or not old.commands or old.is_empty
+            if was_open and new is not None and isinstance(source, IPv4Address):
                 packets = (
                     Packet(
                         protocol=protocol,
