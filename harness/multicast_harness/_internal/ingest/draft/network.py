@@ -304,10 +304,8 @@ class _Placement:
         addresses, pairs = switch_addresses(self._devices, self._vlan, self.subnet), mlag_peers(self._cabling)
         return DraftProgress(
             files=tuple(self._found),
-            switches=self._switches,
             cabling=self._cabling,
             cables=cables,
-            vlan=self._vlan,
             nodes=self._nodes,
             places=self._spots,
             uplinks=self._ways,

@@ -32,42 +32,25 @@ MAX_QUOTED = 120
 
 
 @dataclass(frozen=True, kw_only=True)
-class DraftProgress:
-    """The switches of a draft scenario, and the assignment of nodes and links to switch ports."""
+class DraftSwitches:
+    """The switches of a scenario, and the configuration lines that its assumptions cite."""
 
-    files: Sequence[Configuration]
-    switches: Mapping[str, Configuration]
-    cabling: Cabling
-    cables: SwitchCables
-    vlan: int | None
-    nodes: Sequence[DraftNode]
-    """The cluster nodes, attached directly to their switches, before the host bridges (``bridges``) are
-    inserted.
-    """
-    places: Mapping[str, Sequence[AttachmentPoint]]
-    uplinks: Mapping[str, Uplink | None]
-    bridges: Mapping[str, HostBridge]
-    siblings: Sequence[HostBridge]
-    """The host bridges that share an uplink with a cluster node but do not carry the node's traffic."""
-    links: Sequence[DraftLink]
-    peers: Mapping[str, Mapping[str, str]]
-    """The device that is connected to each port and LAG in the draft, keyed by switch name and then by port
-    name.
-    """
-    matched_lags: Sequence[tuple[str, str]]
-    """The LAGs whose mode or member ports are unknown and are assumed to match the device at the other end of
-    the link.
-    """
     connected: ConnectedSwitches
-    other_hosts: Sequence[Configuration] = ()
-    """The host configurations that are used for the cluster's other links and its quorum device."""
-    forward_rules: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
-    """The firewall rules that filter bridged packets, keyed by node and then by firewall tool."""
+
+    @property
+    def switches(self) -> Mapping[str, Configuration]:
+        """The configuration of each switch."""
+        return self.connected.configurations
+
+    @property
+    def vlan(self) -> int | None:
+        """The cluster's VLAN, or None if the network has no VLANs."""
+        return self.connected.cluster_vlan
 
     @property
     def index(self) -> PortIndex:
         """The ports of the switches."""
-        return self.cabling.index
+        return self.connected.index
 
     @property
     def transcribers(self) -> Mapping[str, SwitchTranscriber]:
@@ -78,21 +61,6 @@ class DraftProgress:
     def devices(self) -> Mapping[str, Device]:
         """The parsed switches by name."""
         return self.index.devices
-
-    def unnamed_vlans(self, hosts: Sequence[DraftNode] = ()) -> set[tuple[str, int | None]]:
-        """Return the (switch, VLAN) pairs used by nodes and links whose switch port is unknown.
-
-        A scenario is valid only if these VLANs exist on these switches.
-        """
-        nodes = (*self.nodes, *hosts)
-        found = {(switch, node.vlan) for node in nodes for switch, port in node.ends if not port}
-        links = (link for link in self.links if link.vlan is not None or not any(link.ports))
-        return found | {(switch, self.vlan) for link in links for switch, port in link.ends if not port}
-
-    @property
-    def has_guesses(self) -> bool:
-        """Whether the switch port of any node or link is unknown and had to be guessed."""
-        return not all(node.why for node in self.nodes) or not all(link.why for link in self.links)
 
     @cached_property
     def _lines(self) -> dict[tuple[str, str], list[Line]]:
@@ -134,6 +102,52 @@ class DraftProgress:
         if line is None:
             return code.assumption(file=ledger.source, reason=reason)
         return code.assumption(file=ledger.source, line=line.number, text=quote(line.text), reason=reason)
+
+
+@dataclass(frozen=True, kw_only=True)
+class DraftProgress(DraftSwitches):
+    """The switches of a draft scenario, and the assignment of nodes and links to switch ports."""
+
+    files: Sequence[Configuration]
+    cabling: Cabling
+    cables: SwitchCables
+    nodes: Sequence[DraftNode]
+    """The cluster nodes, attached directly to their switches, before the host bridges (``bridges``) are
+    inserted.
+    """
+    places: Mapping[str, Sequence[AttachmentPoint]]
+    uplinks: Mapping[str, Uplink | None]
+    bridges: Mapping[str, HostBridge]
+    siblings: Sequence[HostBridge]
+    """The host bridges that share an uplink with a cluster node but do not carry the node's traffic."""
+    links: Sequence[DraftLink]
+    peers: Mapping[str, Mapping[str, str]]
+    """The device that is connected to each port and LAG in the draft, keyed by switch name and then by port
+    name.
+    """
+    matched_lags: Sequence[tuple[str, str]]
+    """The LAGs whose mode or member ports are unknown and are assumed to match the device at the other end of
+    the link.
+    """
+    other_hosts: Sequence[Configuration] = ()
+    """The host configurations that are used for the cluster's other links and its quorum device."""
+    forward_rules: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    """The firewall rules that filter bridged packets, keyed by node and then by firewall tool."""
+
+    def unnamed_vlans(self, hosts: Sequence[DraftNode] = ()) -> set[tuple[str, int | None]]:
+        """Return the (switch, VLAN) pairs used by nodes and links whose switch port is unknown.
+
+        A scenario is valid only if these VLANs exist on these switches.
+        """
+        nodes = (*self.nodes, *hosts)
+        found = {(switch, node.vlan) for node in nodes for switch, port in node.ends if not port}
+        links = (link for link in self.links if link.vlan is not None or not any(link.ports))
+        return found | {(switch, self.vlan) for link in links for switch, port in link.ends if not port}
+
+    @property
+    def has_guesses(self) -> bool:
+        """Whether the switch port of any node or link is unknown and had to be guessed."""
+        return not all(node.why for node in self.nodes) or not all(link.why for link in self.links)
 
 
 def quote(text: str) -> str:

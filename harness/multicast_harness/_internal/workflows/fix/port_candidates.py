@@ -29,8 +29,15 @@ _TAG_FAULTS = {DisconnectionKind.TAG_MISMATCH, DisconnectionKind.NATIVE_MISMATCH
 
 def port_changes(variant: LoadedVariant, plan: Plan) -> Iterator[CandidateChange]:
     """Yield the candidate changes for the switches and bridges that have named ports."""
+    return port_changes_for(variant, plan, cluster_vlans(plan), cluster_ports(plan))
+
+
+def port_changes_for(
+    variant: LoadedVariant, plan: Plan, vlans: tuple[int, ...], udp_ports: tuple[int, ...]
+) -> Iterator[CandidateChange]:
+    """Like ``port_changes``, but for a cluster whose VLANs and sorted UDP ports the caller knows."""
     network = variant.scenario.network
-    connected, vlans = _connected_ports(network), cluster_vlans(plan)
+    connected = _connected_ports(network)
     for section, entries in (("switches", network.switches), ("bridges", network.bridges)):
         for name, switch in entries.items():
             place = ("network", section, name)
@@ -41,7 +48,7 @@ def port_changes(variant: LoadedVariant, plan: Plan) -> Iterator[CandidateChange
                 if any((name, member) in connected for member in (label, *port.members))
             }
             yield from _vlan_changes(variant, place, switch, vlans if faults else ())
-            yield from _acl_changes(variant, place, switch, cluster_ports(plan))
+            yield from _acl_changes(variant, place, switch, udp_ports)
             yield from _flag_changes(place, ports)
             yield from _storm_control_changes(variant, place, switch, vlans)
             if section == "switches":

@@ -17,26 +17,32 @@ def unproven_effects(variant: LoadedVariant, before: Plan, after: Plan) -> Itera
     By default, a Linux bridge has one querier state for all VLANs. After receiving a query in any VLAN, the
     bridge stops flooding in every VLAN, so VLANs without a querier lose their multicast traffic.
     """
-    had_querier = {switch.name for switch in before.switches if _has_querier(switch)}
-    added = [switch for switch in after.switches if _has_querier(switch) and switch.name not in had_querier]
-    vlan = next((switch.vlan for switch in added if switch.vlan is not None), None)
-    for bridge in after.switches if vlan is not None else ():
+    reason = added_querier_warning(before, after)
+    for bridge in after.switches if reason else ():
         if (
             bridge.platform is DataPlane.LINUX_BRIDGE
             and bridge.vlan is None
             and not bridge.is_bond
             and bridge.behaviour[Dialect.IGMP].snooping
         ):
-            reason = (
-                f"the fix was evaluated only for VLAN {vlan}; if a snooping Linux bridge also carries "
-                f"other VLANs, they share one querier state, and the new querier can stop multicast in them"
-            )
             section = "bridges" if bridge.chassis in variant.scenario.network.bridges else "switches"
             place = variant.where(("network", section, bridge.chassis)).problem(reason)
             yield AssumptionCode.FIX_SIDE_EFFECT.assumption(
                 file=str(place.file), line=place.line, reason=reason
             )
             return
+
+
+def added_querier_warning(before: Plan, after: Plan) -> str:
+    """Return the warning for snooping Linux bridges, or an empty string if no VLAN gains a querier."""
+    had_querier = {switch.name for switch in before.switches if _has_querier(switch)}
+    for switch in after.switches:
+        if _has_querier(switch) and switch.name not in had_querier and switch.vlan is not None:
+            return (
+                f"the fix was evaluated only for VLAN {switch.vlan}; if a snooping Linux bridge also carries "
+                "other VLANs, they share one querier state, and the new querier can stop multicast in them"
+            )
+    return ""
 
 
 def _has_querier(switch: PlanSwitch) -> bool:

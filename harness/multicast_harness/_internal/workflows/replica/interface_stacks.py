@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostState, Interface
 
@@ -42,14 +44,29 @@ def vlan_tag(host: HostState, name: str) -> int | None:
 
 def uplinks_of(host: HostState, port: str) -> list[str]:
     """Return the other adapters that a bridge port reaches, directly or through veth pairs."""
-    peers = {interface.name: interface.peer for interface in host.interfaces if interface.peer}
-    entries = [port]
     found: list[str] = []
-    for entry in entries:
+    for _, bridge in _reached_bridges(host, port):
+        found += adapters_below(host, bridge.name)
+    return [name for name in dict.fromkeys(found) if name != port]
+
+
+def guest_tag(host: HostState, port: str) -> int | None:
+    """Return the VLAN ID that a hypervisor adds to the frames from a guest's port, or None."""
+    by_name = {interface.name: interface for interface in host.interfaces}
+    for entry, bridge in _reached_bridges(host, port):
+        for name in bridge.lower:
+            if any(by_name[adapter].cable is None for adapter in adapters_below(host, name)):
+                pvid = by_name[entry].pvid
+                return vlan_tag(host, name) or (None if pvid == by_name[name].pvid else pvid)
+    return None
+
+
+def _reached_bridges(host: HostState, port: str) -> Iterator[tuple[str, Interface]]:
+    """Yield the bridges that the frames from a port reach, each with the port at which they enter it."""
+    entries = [port]
+    for entry in entries:  # The list grows during the loop.
         for bridge in (interface for interface in host.interfaces if entry in interface.lower):
+            yield entry, bridge
             for lower in stack_of(host, bridge.name):
-                if not lower.kind and lower.name not in (port, *found):
-                    found.append(lower.name)
-                elif lower.name in peers and peers[lower.name] not in entries:
-                    entries.append(peers[lower.name])
-    return found
+                if lower.peer and lower.peer not in entries:
+                    entries.append(lower.peer)

@@ -1,4 +1,4 @@
-"""Write the network section of a replica: the imported switches, stand-ins for the others, and all cables."""
+"""Write the network section of a replica: the site's switches, stand-ins for the others, and all cables."""
 
 from __future__ import annotations
 
@@ -8,15 +8,18 @@ from ipaddress import IPv6Address, ip_network
 from typing import Any
 
 from multicast_harness._internal.engine.netns.workloads.paths import Path
+from multicast_harness._internal.ingest.draft.site_network.wiring import Card
+from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.scenario.sections.network import Network
 from multicast_harness._internal.scenario.values import LARGEST_MTU
 from multicast_harness._internal.workflows.replica.application import QUORUM_DEVICE_LINK, Application
-from multicast_harness._internal.workflows.replica.imported_switches import Attachment, ImportedSwitches
+from multicast_harness._internal.workflows.replica.cabling import find_cabling
 from multicast_harness._internal.workflows.replica.interface_stacks import adapters_of, owners_of, vlan_tag
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostState
 from multicast_harness._internal.workflows.replica.router import create_router
 from multicast_harness._internal.workflows.replica.segments import Port, find_segments
+from multicast_harness._internal.workflows.replica.switch_model import End, model_switches
 
 STAND_IN_MEMBERSHIP_S = 5
 _STAND_IN_TIMERS = {"query_interval": "2s", "startup_interval": "2s", "max_response": "1s"}
@@ -27,29 +30,30 @@ _Section = dict[str, Any]
 
 
 class ReplicaNetwork:
-    """Connects each adapter to its switch port if that is known, and otherwise to a stand-in switch.
+    """Connects the links of the application to the switches of the ``site``, as far as they are known.
 
-    A stand-in switch forwards every frame, with or without a VLAN tag.
+    All other adapters are connected to stand-in switches, which forward every frame, with or without a VLAN
+    tag. Raises HarnessError if a lab cannot run the site's switches.
     """
 
-    def __init__(
-        self, hosts: Sequence[HostState], application: Application, imported: ImportedSwitches | None
-    ) -> None:
+    def __init__(self, hosts: Sequence[HostState], application: Application, site: Site | None) -> None:
         self._hosts = {host.name: host for host in hosts}
         self._application = application
         self.segments = segments = find_segments(hosts, application.addresses)
-        self._attachments = {} if imported is None else _usable_attachments(imported, application)
-        self.imported = imported if self._attachments else None
-        """The imported switches, or None if no link of the application is known to use them."""
-        self._section: _Section = deepcopy(dict(self.imported.network)) if self.imported else {"switches": {}}
+        cabling = None if site is None else find_cabling(site, hosts, application, segments)
+        self.imported = None if site is None or cabling is None else model_switches(site, cabling)
+        """The site's switches, or None if no link of the application is known to use them."""
+        self.imported_links = set() if cabling is None else set(cabling.vlans)
+        self._section: _Section = {"switches": {}}
         self._nics: dict[str, dict[str, _Section]] = {name: {} for name in self._hosts}
         self._endpoints: dict[tuple[str, int], str] = {}
-        self.imported_links = {link for _, link in self._attachments}
+        if self.imported is not None:
+            self._section = deepcopy(dict(self.imported.network))
+            for card, port in self.imported.ports.items():
+                self._nics[card.host][card.name] = {"on": port}
         untagged = {segments.of_link[link] for link in self.imported_links}
         router = create_router(self._hosts, application, segments, untagged)
         self.router = None if router is None else router.state
-        for (name, link), attachment in self._attachments.items():
-            self._attach(name, link, attachment)
         self._connect_others({**segments.of_port, **(router.segments if router else {})})
         self._name_addresses()
         self._link_stand_ins()
@@ -76,18 +80,28 @@ class ReplicaNetwork:
         adapters = self.segments.link_adapters.get((host, link), ())
         return [(f"{host}.{name}", self._nics[host][name]["on"]) for name in adapters]
 
-    def ports_without(self, paths: Sequence[Path]) -> set[tuple[str, str]]:
+    def real_port(self, port: Port) -> End | None:
+        """Return the switch port of an adapter, or None if the input does not show it."""
+        return None if self.imported is None else self.imported.real_port(Card(*port))
+
+    def ports_without(self, paths: Sequence[Path]) -> set[End]:
         """Return the switch ports of the nodes that none of some paths uses."""
-        used = {(host, path.link) for path in paths for host in (path.sender, path.receiver)}
-        ports = {end for attachment in self._attachments.values() for end in attachment.ends}
-        return ports.difference(*(self._attachments[key].ends for key in used & self._attachments.keys()))
+        endpoints = {(host, path.link) for path in paths for host in (path.sender, path.receiver)}
+        used: set[End] = set()
+        others: set[End] = set()
+        for endpoint, ports in self.segments.link_ports.items():
+            (used if endpoint in endpoints else others).update(filter(None, map(self.real_port, ports)))
+        return others - used
 
     def attachment_point(self, link: int) -> _Section:
         """Return the settings of an interface that connects a further host to a link."""
-        for (_, number), attachment in self._attachments.items():
-            if number == link:
-                return {"on": self._vlan_name(attachment.ends[0][0], attachment.vlan)}
-        return {"on": _stand_in_name(self.segments.of_link[link])}
+        if self.imported is None or link not in self.imported_links:
+            return {"on": _stand_in_name(self.segments.of_link[link])}
+        cabling = self.imported.cabling
+        card = next(endpoint.cards[0] for endpoint in cabling.endpoints if endpoint.link == link)
+        switch, vlan = cabling.layout.cables[card].switch, cabling.vlans[link]
+        has_vlan = str(vlan) in map(str, self._section["switches"][switch]["vlans"])
+        return {"on": f"{switch}.{vlan}" if has_vlan else switch}
 
     def has_adapter(self, port: Port) -> bool:
         """Return whether the network connects an adapter."""
@@ -95,8 +109,7 @@ class ReplicaNetwork:
 
     def is_shut_down(self, port: Port) -> bool:
         """Return whether the configuration of a switch explains why an adapter has no carrier."""
-        switch, _, name = self._nics[port[0]][port[1]]["on"].partition(":")
-        return bool(name and self.imported and self.imported.port((switch, name)).get("state") == "down")
+        return self.imported is not None and self.imported.settings(Card(*port)).get("state") == "down"
 
     def querier_addresses(self) -> dict[int, Address]:
         """Choose a querier address for each stand-in switch that carries multicast, unless that is tagged."""
@@ -115,38 +128,6 @@ class ReplicaNetwork:
                 if (address := next(free, None) if subnet.version == 4 else _MLD_QUERIER) is not None:
                     queriers.setdefault(self.segments.of_link[path.link], address)
         return queriers
-
-    def _attach(self, name: str, link: int, attachment: Attachment) -> None:
-        """Connect the adapters of a node's link to the imported switches."""
-        assert self.imported is not None
-        host = self._hosts[name]
-        owners = owners_of(host, self._application.addresses[name][link])
-        tag = vlan_tag(host, owners[0].name) if owners else None
-        is_stand_in = name in self._application.stand_ins.values()
-        for index, (owner, adapter) in enumerate(self.segments.link_ports.get((name, link), ())):
-            if adapter in self._nics[owner]:
-                continue
-            switch, port = attachment.ends[min(index, len(attachment.ends) - 1)]
-            settings = self.imported.port((switch, port))
-            # A stand-in lacks the bond that a port-channel needs, and may not tag as its port does.
-            is_unlike = "members" in settings or (settings.get("mode") == "trunk") != (tag is not None)
-            if not port or index >= len(attachment.ends) or owner != name or (is_stand_in and is_unlike):
-                nic = self._guessed_port(
-                    switch, f"to-{owner}-{adapter}", attachment.vlan, is_tagged=bool(tag)
-                )
-            else:
-                nic = {"on": f"{switch}:{port}"}
-            self._nics[owner][adapter] = nic
-
-    def _guessed_port(self, switch: str, name: str, vlan: int | None, *, is_tagged: bool) -> _Section:
-        if not is_tagged:
-            return {"on": self._vlan_name(switch, vlan), "port_mtu": LARGEST_MTU}
-        ports = self._section["switches"][switch].setdefault("ports", {})
-        ports[name] = {"mode": "trunk", "mtu": LARGEST_MTU}
-        return {"on": f"{switch}:{name}"}
-
-    def _vlan_name(self, switch: str, vlan: int | None) -> str:
-        return f"{switch}.{vlan}" if vlan and self._section["switches"][switch].get("vlans") else switch
 
     def _connect_others(self, segments: Mapping[Port, int]) -> None:
         """Connect guests to their hypervisors, and all remaining adapters to stand-in switches."""
@@ -187,8 +168,8 @@ class ReplicaNetwork:
             return {"address6": str(address)}
         if address in _DEFAULT_SUBNET:  # The planner numbers the other adapters in the scenario's subnet.
             self._section["subnet"] = _SPARE_SUBNET
-        subnet = self.imported.variant.scenario.network.subnet if self.imported else _DEFAULT_SUBNET
-        return {"address": f"{address}/{subnet.prefixlen if address in subnet else 24}"}
+        length = _DEFAULT_SUBNET.prefixlen if address in _DEFAULT_SUBNET else 24
+        return {"address": f"{address}/{length}"}
 
     def _addresses(self) -> Iterator[tuple[str, int, Address]]:
         for name, known in self._application.addresses.items():
@@ -198,7 +179,7 @@ class ReplicaNetwork:
             yield server.name, QUORUM_DEVICE_LINK, server.address
 
     def _link_stand_ins(self) -> None:
-        """Connect the stand-in router to the imported switches."""
+        """Connect the stand-in router to the site's switches."""
         if self.router is None:
             return
         for nic in self._nics[self.router.name].values():
@@ -209,21 +190,3 @@ class ReplicaNetwork:
 
 def _stand_in_name(segment: int) -> str:
     return f"stand-in{segment}"
-
-
-def _usable_attachments(
-    imported: ImportedSwitches, application: Application
-) -> dict[tuple[str, int], Attachment]:
-    """Return the attachments on the links that are known to use the imported switches."""
-    by_link: dict[int, dict[tuple[str, int], Attachment | None]] = {}
-    for name, known in application.addresses.items():
-        for link, address in known.items():
-            aliases = (node for node, host in application.aliases.items() if host == name)
-            names = (name, *aliases) if link == min(known) else ()
-            by_link.setdefault(link, {})[name, link] = imported.attachment(address, names)
-    usable: dict[tuple[str, int], Attachment] = {}
-    for attachments in by_link.values():
-        found = {key: attachment for key, attachment in attachments.items() if attachment is not None}
-        if len(found) == len(attachments) and not all(attachment.is_guess for attachment in found.values()):
-            usable |= found
-    return usable

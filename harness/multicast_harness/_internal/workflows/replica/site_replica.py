@@ -17,8 +17,7 @@ from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.loader import load
 from multicast_harness._internal.site.linux_commands import command
 from multicast_harness._internal.workflows.replica.application import Application
-from multicast_harness._internal.workflows.replica.imported_switches import import_switches
-from multicast_harness._internal.workflows.replica.interface_stacks import adapters_of
+from multicast_harness._internal.workflows.replica.interface_stacks import adapters_below, adapters_of
 from multicast_harness._internal.workflows.replica.kernel_state.hosts import Snapshots
 from multicast_harness._internal.workflows.replica.kernel_state.model import (
     HostChange,
@@ -39,6 +38,7 @@ _INHERITED = ("net.ipv4.ip_forward", "net.ipv4.conf.all.rp_filter", "net.ipv4.co
 _KERNEL_DEFAULTS = Step(command=command("sysctl", "-w", *(f"{key}=0" for key in _INHERITED)))
 """Resets the settings that a new namespace inherits from this machine, and that distributions change."""
 _BRIDGE_MEMBERSHIP_S = 260.0
+_NO_SNOOPING = ("mcast_snooping", "0")
 
 
 class NoReplicaError(HarnessError):
@@ -117,6 +117,18 @@ class SiteReplica:
         return max(times_s)
 
     @property
+    def has_snooping_bridge(self) -> bool:
+        """Whether a host's bridge snoops, and has an adapter on the site's switches."""
+        cards = self.network.imported.ports if self.network.imported else {}
+        for name, adapter in cards:
+            host = self.hosts[name]
+            disabling = [step.command.argv for step in host.steps if step.command.argv[-2:] == _NO_SNOOPING]
+            for bridge in (interface.name for interface in host.interfaces if interface.kind == "bridge"):
+                if adapter in adapters_below(host, bridge) and not any(bridge in argv for argv in disabling):
+                    return True
+        return False
+
+    @property
     def assumptions(self) -> Iterator[Assumption]:
         """The differences between the replica and the real network."""
         for reason in self._stand_ins():
@@ -166,25 +178,37 @@ def build_replica(
     Without ``has_switches``, stand-ins replace the imported switches. Without ``has_device``, the cluster has
     no quorum device. Raises NoReplicaError, and HarnessError if the input cannot be restored.
     """
-    imported = import_switches(site) if has_switches else None
-    has_lacp = imported is not None and imported.has_lacp
+    if not has_switches or not site.switches:
+        return _build(site, find_application, has_switches=False, has_lacp=False, has_device=has_device)
+    # The modes of the bonds help to find their ports, but only a port-channel with LACP lets them run LACP.
+    lags = (lag for switch in site.switches for lag in switch.device.lags.values())
+    if any(lag.lacp != "off" for lag in lags):
+        replica = _build(site, find_application, has_switches=True, has_lacp=True, has_device=has_device)
+        if replica.network.imported is not None and replica.network.imported.has_lacp:
+            return replica
+    return _build(site, find_application, has_switches=True, has_lacp=False, has_device=has_device)
+
+
+def _build(
+    site: Site, find_application: FindApplication, *, has_switches: bool, has_lacp: bool, has_device: bool
+) -> SiteReplica:
     snapshots = Snapshots(site.inputs, has_lacp=has_lacp, has_device=has_device)
     application = find_application(snapshots.states)
     if application is None:
         raise NoReplicaError("the archives do not describe two hosts of one cluster or multicast flow")
     if has_device and application.cluster and application.cluster.qdevice and not application.quorum_server:
-        return build_replica(site, find_application, has_switches=has_switches, has_device=False)
+        return _build(site, find_application, has_switches=has_switches, has_lacp=has_lacp, has_device=False)
     addresses = {name: tuple(known.values()) for name, known in application.addresses.items()}
     recorded = snapshots.compare(addresses, application.model)
     hosts = [with_spare_adapters(host.state, addresses.get(host.state.name, ())) for host in recorded]
     hosts = [host for host in hosts if host.name in addresses or adapters_of(host)]
     if (server := application.quorum_server) is not None and server.is_stand_in:
         hosts.append(stand_in_server(server.name, server.address, hosts))
-    network = ReplicaNetwork(hosts, application, imported)
+    network = ReplicaNetwork(hosts, application, site if has_switches else None)
     suspects: list[Suspect] = []
     for host in recorded:
         suspects += (suspect for suspect in host.suspects if not _cannot_connect(suspect, network))
-    suspects += switch_suspects(network.imported) if network.imported else ()
+    suspects += switch_suspects(network.imported, application) if network.imported else ()
     hosts += filter(None, [network.router])
     states = {host.name: replace(host, steps=(_KERNEL_DEFAULTS, *host.steps)) for host in hosts}
     return SiteReplica(hosts=states, application=application, network=network, suspects=suspects)

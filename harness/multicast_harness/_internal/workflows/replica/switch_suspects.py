@@ -8,24 +8,38 @@ from typing import Any
 
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.scenario.source import parse, to_data
-from multicast_harness._internal.workflows.fix.candidates import candidate_changes
 from multicast_harness._internal.workflows.fix.model import CandidateChange, Place, Risk
-from multicast_harness._internal.workflows.replica.imported_switches import ImportedSwitches
+from multicast_harness._internal.workflows.fix.port_candidates import port_changes_for
+from multicast_harness._internal.workflows.fix.switch_candidates import switch_changes
+from multicast_harness._internal.workflows.replica.application import QUORUM_DEVICE_LINK, Application
 from multicast_harness._internal.workflows.replica.kernel_state.model import Change, StateClass, Suspect
+from multicast_harness._internal.workflows.replica.switch_model import SwitchModel
 
 _TABLES = {"ports": "", "vlans": "VLAN ", "acls": "the ACL "}
 
 
-def switch_suspects(imported: ImportedSwitches) -> Iterator[Suspect]:
+def switch_suspects(model: SwitchModel, application: Application) -> Iterator[Suspect]:
     """Yield a suspect for each change that removes a cause on the switches, the least risky first."""
-    switches = imported.network["switches"]
-    for candidate in candidate_changes(imported.variant, build(imported.variant)):
+    plan = build(model.variant)
+    vlans = tuple(dict.fromkeys(model.cabling.vlans.values()))
+    ports: set[int] = set()
+    if application.cluster is not None:
+        ports = {path.port for path in application.paths if path.link != QUORUM_DEVICE_LINK}
+    candidates = (
+        *switch_changes(model.variant.scenario.network, plan),
+        *port_changes_for(model.variant, plan, vlans, tuple(sorted(ports))),
+    )
+    for candidate in sorted(candidates, key=lambda candidate: candidate.risk):
         places = [place for place, _ in candidate.changes]
-        is_on_switches = all(
-            place[:2] == ("network", "switches") and place[2] in switches for place in places
-        )
-        if is_on_switches and candidate.risk is not Risk.MUCH:
-            yield _suspect(candidate, switches[places[0][2]], places)
+        if candidate.risk is not Risk.MUCH and all(_is_real_setting(place, model) for place in places):
+            yield _suspect(candidate, model.network["switches"][places[0][2]], places)
+
+
+def _is_real_setting(place: Place, model: SwitchModel) -> bool:
+    """Return whether a place is on a switch, and not on a port that stands in for an unknown one."""
+    if place[:2] != ("network", "switches"):
+        return False
+    return place[3] != "ports" or model.is_configured((str(place[2]), str(place[4])))
 
 
 def edits_only(suspect: Suspect, ports: Collection[tuple[str, str]]) -> bool:

@@ -60,6 +60,8 @@ class SiteNetwork:
     has_loop: bool = False
     """Whether the scenario needs a spanning tree."""
     assumptions: list[Assumption] = field(default_factory=list)
+    connected: ConnectedSwitches | None = None
+    """The input of the transcription, which lists the ports in use."""
 
 
 def build_network(layout: SiteLayout) -> SiteNetwork:
@@ -179,6 +181,7 @@ class _Builder:
             has_unnamed_ports=False,
             sources=sources,
         )
+        self._network.connected = connected
         trees = TreeTranscriber(connected, layout.vlans)
         for name, switch in layout.switches.items():
             # A suspended VLAN is transcribed with its state.

@@ -27,7 +27,8 @@ class Bundling(Enum):
     LACP = auto()
 
 
-_BUNDLING = {"802.3ad": Bundling.LACP, "balance-xor": Bundling.STATIC}
+BUNDLING = {"802.3ad": Bundling.LACP, "balance-xor": Bundling.STATIC}
+"""The link aggregation that the modes of a Linux bond require."""
 
 
 class OwnAddress(NamedTuple):
@@ -244,7 +245,7 @@ class Host:
             return Uplink(name=name, cards=(name,))
         cards = [member for member in bond.members if member not in self.down] or [name]
         cards.sort(key=lambda card: card != bond.settings.get("primary"))
-        bundling = _BUNDLING.get(kernel_mode(bond), Bundling.NONE)
+        bundling = BUNDLING.get(kernel_mode(bond), Bundling.NONE)
         if self.tracer.interfaces[name].is_ovs_bond and bond.bundling not in {"lacp", ""}:
             bundling = Bundling.NONE  # Open vSwitch runs LACP only on request, even for balance-tcp.
         return Uplink(name=name, cards=tuple(cards), bundling=bundling)

@@ -6,6 +6,7 @@ in the VLAN of the other hosts in the card's subnet, or else on a stand-in switc
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Interface, IPv4Network, IPv6Interface, IPv6Network
@@ -15,6 +16,7 @@ from multicast_harness._internal.ingest.draft.cables import SwitchCables, mlag_p
 from multicast_harness._internal.ingest.draft.hosts.uplinks import ipv4_addresses
 from multicast_harness._internal.ingest.draft.site_network.hosts import Bundling, Host, Uplink
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
+from multicast_harness._internal.ingest.draft.vlan import choose_vlan
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.cabling import Cabling, Candidate, for_interface
 from multicast_harness._internal.site.descriptions import Certainty, contains_name
@@ -71,6 +73,11 @@ def lag_bundling(port: Port) -> Bundling:
     return Bundling.STATIC if port.lacp == "off" else Bundling.LACP
 
 
+def link_labels(number: int) -> tuple[str, ...]:
+    """Return the words by which a port description may refer to a link of the cluster."""
+    return f"ring{number}", f"ring {number}", f"link{number}", f"link {number}"
+
+
 class Wiring:
     """The cables of one version of a site. The cables of ``earlier`` stay unless this version moves them."""
 
@@ -90,12 +97,35 @@ class Wiring:
         self.mlag_peers: dict[str, str] = (earlier.mlag_peers if earlier else {}) | mlag_peers(self._cabling)
         self._places: dict[Subnet, tuple[str, int]] = dict(earlier._places) if earlier else {}
         """The switch and the VLAN of each subnet."""
+        self._tentative: set[Subnet] = set()
+        """The subnets whose place changes if most of their ports turn out to be in another VLAN."""
         self._stand_ins: dict[Card, tuple[Uplink, int]] = dict(earlier._stand_ins) if earlier else {}
         for name, device in devices.items():
             for interface, address in ipv4_addresses(device):
                 routed = device.routed.get(interface) or device.management.get(interface)
                 if routed is not None and routed.vlan and not routed.parent:
                     self._places.setdefault(address.network, (name, routed.vlan))
+
+    def guess_cluster_vlan(self, subnet: Subnet, tag: int) -> None:
+        """Place the cluster's subnet in the VLAN of its ``tag``, or else in a VLAN with a suitable name.
+
+        Call this before ``connect``. A switch address in the subnet and the hosts' ports take precedence.
+        """
+        if subnet in self._places:
+            return
+        vlan = tag
+        if not tag:
+            taken = {number for _, number in self._places.values()}
+            choice = choose_vlan(self._cabling, (), {}, taken)
+            if choice.is_guess or choice.vlan in taken:
+                return
+            vlan = choice.vlan or DEFAULT_VLAN
+        # A switch that declares the VLAN is preferred to one that may have learned it.
+        for switch in sorted(self._switches.values(), key=lambda switch: vlan not in switch.device.vlans):
+            if switch.has_vlan(vlan):
+                self._places[subnet] = switch.name, vlan
+                self._tentative.add(subnet)
+                return
 
     def connect(self, hosts: Sequence[Host], labels: Mapping[Address, Sequence[str]]) -> None:
         """Find the ports of the cards that the input describes.
@@ -105,13 +135,14 @@ class Wiring:
         candidates = {host.name: self._candidates(host.name, host) for host in hosts}
         for host in hosts:
             self._connect_named_cards(host, candidates[host.name])
-        for host in hosts:
-            self._learn_places(host)
+        self._learn_places(hosts)
         for needs_name in (True, False):
             for host in hosts:
-                for uplink in host.uplinks.values():
+                # An uplink whose VLAN is known selects its ports first.
+                placed = [uplink for uplink in host.uplinks.values() if self._has_place(host, uplink)]
+                for uplink in dict.fromkeys((*placed, *host.uplinks.values())):
                     self._connect_uplink(host, uplink, candidates[host.name], labels, needs_name=needs_name)
-                self._learn_places(host)
+                self._learn_places(hosts)
 
     def connect_remaining(self, hosts: Sequence[Host]) -> None:
         """Give a matching port to each card that has no cable."""
@@ -172,6 +203,10 @@ class Wiring:
     def has_ports(self, host: str) -> bool:
         """Return whether any switch port is known to lead to a host."""
         return bool(self._cabling.candidates([host]))
+
+    def place_of(self, subnet: Subnet) -> tuple[str, int] | None:
+        """Return the switch and the VLAN of a subnet, or None if they are unknown."""
+        return self._places.get(subnet)
 
     def subnet_of(self, address: Address) -> Subnet | None:
         """Return the known subnet that contains an address, or None."""
@@ -248,14 +283,33 @@ class Wiring:
             if not (has_rival and misfit(found)[0]):
                 self.cables[card] = Cable(switch=found.switch, port=found.name, is_guess=is_tied)
 
-    def _learn_places(self, host: Host) -> None:
+    def _learn_places(self, hosts: Sequence[Host]) -> None:
+        """Place each subnet in the VLAN that most of its ports have, because a single port can be wrong."""
+        seen: dict[Subnet, list[tuple[str, int]]] = {}
+        for host in hosts:
+            for subnet, place in self._places_of_ports(host):
+                seen.setdefault(subnet, []).append(place)
+        for subnet, places in seen.items():
+            if subnet in self._tentative or subnet not in self._places:
+                votes = Counter(vlan for _, vlan in places)
+                # The present VLAN wins a tie.
+                _, present = self._places.get(subnet, places[0])
+                self._places[subnet] = max(places, key=lambda place: (votes[place[1]], place[1] == present))
+                self._tentative.add(subnet)
+
+    def _places_of_ports(self, host: Host) -> Iterator[tuple[Subnet, tuple[str, int]]]:
+        """Yield each subnet of a host with the switch and the VLAN to which a known port connects it."""
         for uplink in host.uplinks.values():
             cable = self.cables.get(Card(host.name, uplink.cards[0]))
             if cable is not None and cable.port and cable.switch in self._switches:
                 untagged = untagged_vlan(self._switches[cable.switch].group(cable.port))
                 for tag, address in _tagged_addresses(host, uplink):
                     if vlan := tag or untagged:
-                        self._places.setdefault(address.network, (cable.switch, vlan))
+                        yield address.network, (cable.switch, vlan)
+
+    def _has_place(self, host: Host, uplink: Uplink) -> bool:
+        """Return whether the VLAN of any address above an uplink is known."""
+        return any(tag or address.network in self._places for tag, address in _tagged_addresses(host, uplink))
 
     def _loose_cards(self, host: Host, uplink: Uplink) -> list[Card]:
         return [card for name in uplink.cards if (card := Card(host.name, name)) not in self.cables]

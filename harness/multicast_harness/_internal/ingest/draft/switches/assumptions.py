@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 
 from multicast_harness._internal.assumptions import (
     Assumption,
@@ -19,7 +19,7 @@ from multicast_harness._internal.ingest.configs.base.ports import parse_port_lis
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.configs.unmodelled import PER_PORT
 from multicast_harness._internal.ingest.draft.port_usage import KNOWN_MODES, Interface, interfaces
-from multicast_harness._internal.ingest.draft.progress import DraftProgress, quote
+from multicast_harness._internal.ingest.draft.progress import DraftProgress, DraftSwitches, quote
 from multicast_harness._internal.ingest.draft.redaction import redacted_lines
 from multicast_harness._internal.ingest.draft.switches.entries import borrows_address, has_address
 from multicast_harness._internal.ingest.draft.switches.settings import svi_of, vlan_settings
@@ -59,15 +59,43 @@ def switch_assumptions(site: DraftProgress, other_vlans: Collection[int] = ()) -
     required = site.unnamed_vlans()
     yield from _tagged_queries(site)
     for switch in site.switches:
-        peers = _peers(site, switch)
-        yield from _platform(site, switch)
-        yield from _ports(site, switch, peers)
-        yield from _vlan(site, switch, peers, (switch, site.vlan) in required)
-        yield from _multicast(site, switch)
-        yield from _ignored_lines(site, switch, peers, other_vlans)
+        yield from setting_assumptions(
+            site,
+            switch,
+            _peers(site, switch),
+            other_vlans,
+            is_vlan_required=(switch, site.vlan) in required,
+            has_guesses=site.has_guesses,
+        )
 
 
-def _platform(site: DraftProgress, switch: str) -> Iterator[Assumption]:
+def setting_assumptions(
+    site: DraftSwitches,
+    switch: str,
+    connected: Mapping[str, str],
+    other_vlans: Collection[int],
+    *,
+    is_vlan_required: bool = False,
+    has_guesses: bool,
+) -> Iterator[Assumption]:
+    """Yield assumptions about the ignored settings of one switch.
+
+    ``connected`` holds the device at each port or LAG in use. ``is_vlan_required`` specifies whether the
+    scenario creates the cluster's VLAN regardless of the configuration. If the cabling ``has_guesses``, the
+    lines of every port in that VLAN count.
+    """
+    peers = dict(connected)
+    for lag in site.devices[switch].lags.values():
+        if lag.name in peers:
+            peers |= dict.fromkeys(lag.members, peers[lag.name])
+    yield from _platform(site, switch)
+    yield from _ports(site, switch, peers)
+    yield from _vlan(site, switch, peers, is_vlan_required)
+    yield from _multicast(site, switch)
+    yield from _ignored_lines(site, switch, peers, other_vlans, has_guesses=has_guesses)
+
+
+def _platform(site: DraftSwitches, switch: str) -> Iterator[Assumption]:
     """Yield an assumption if the platform of a switch, and therefore its default settings, are uncertain."""
     found = site.switches[switch]
     if found.may_be_unsupported:
@@ -107,18 +135,16 @@ def _tagged_queries(site: DraftProgress) -> Iterator[Assumption]:
 
 
 def _peers(site: DraftProgress, switch: str) -> dict[str, str]:
-    """Return the node or switch that is connected to each port of a switch, including LAG member ports."""
+    """Return the node or switch that is connected to each port or LAG of a switch."""
     peers = dict(site.peers[switch])
     for node in site.nodes:
         places = [place for place in site.places[node.name] if place.vlan == node.vlan]
         for place in (place for place in places if place.switch == switch):
             peers |= {port.name: node.name for port in (place.port, place.lag) if port is not None}
-    for lag in site.devices[switch].lags.values():
-        peers |= dict.fromkeys(lag.members, peers[lag.name]) if lag.name in peers else {}
     return peers
 
 
-def _ports(site: DraftProgress, switch: str, peers: dict[str, str]) -> Iterator[Assumption]:
+def _ports(site: DraftSwitches, switch: str, peers: dict[str, str]) -> Iterator[Assumption]:
     """Yield assumptions about connected switch ports that have settings which a draft scenario cannot
     express.
     """
@@ -147,7 +173,7 @@ def _ports(site: DraftProgress, switch: str, peers: dict[str, str]) -> Iterator[
             )
 
 
-def _vlan(site: DraftProgress, switch: str, peers: dict[str, str], is_required: bool) -> Iterator[Assumption]:
+def _vlan(site: DraftSwitches, switch: str, peers: dict[str, str], is_required: bool) -> Iterator[Assumption]:
     """Yield an assumption if the scenario uses the cluster's VLAN on a switch that may not define
     that VLAN.
     """
@@ -160,7 +186,7 @@ def _vlan(site: DraftProgress, switch: str, peers: dict[str, str], is_required: 
         yield site.assume(code, reason, switch, next(iter(users), ""), rf"\b{vlan}\b" if users else "")
 
 
-def _multicast(site: DraftProgress, switch: str) -> Iterator[Assumption]:
+def _multicast(site: DraftSwitches, switch: str) -> Iterator[Assumption]:
     """Yield assumptions about the snooping and querier settings that the draft scenario omits or has to
     guess.
     """
@@ -192,7 +218,7 @@ def _multicast(site: DraftProgress, switch: str) -> Iterator[Assumption]:
     yield from _static_entries(site, switch)
 
 
-def _static_entries(site: DraftProgress, switch: str) -> Iterator[Assumption]:
+def _static_entries(site: DraftSwitches, switch: str) -> Iterator[Assumption]:
     """Yield assumptions about static router ports and static groups that the draft scenario omits.
 
     These settings are omitted if the port leads to a device that is not part of the draft.
@@ -221,7 +247,12 @@ def _static_entries(site: DraftProgress, switch: str) -> Iterator[Assumption]:
 
 
 def _ignored_lines(
-    site: DraftProgress, switch: str, peers: dict[str, str], other_vlans: Collection[int]
+    site: DraftSwitches,
+    switch: str,
+    peers: dict[str, str],
+    other_vlans: Collection[int],
+    *,
+    has_guesses: bool,
 ) -> Iterator[Assumption]:
     """Yield assumptions about the switch configuration lines that were not understood.
 
@@ -233,7 +264,7 @@ def _ignored_lines(
     if not ignored:
         return
     related = {*map(vlan_subject, (vlan, *other_vlans)), *peers}
-    if site.has_guesses:
+    if has_guesses:
         related |= {name for name, port in interfaces(configuration.device).items() if _may_carry(port, vlan)}
     redacted = redacted_lines(ledger)
     reported: set[tuple[str, str]] = set()

@@ -15,7 +15,7 @@ from multicast_harness._internal.workflows.case.replica.description import absen
 from multicast_harness._internal.workflows.case.replica.fix_steps import fix_steps, fix_text
 from multicast_harness._internal.workflows.emit.hosts import commands_between
 from multicast_harness._internal.workflows.fix.search import apply_changes
-from multicast_harness._internal.workflows.fix.side_effects import unproven_effects
+from multicast_harness._internal.workflows.fix.side_effects import added_querier_warning
 from multicast_harness._internal.workflows.replica.daemons import Corosync
 from multicast_harness._internal.workflows.replica.investigation import Investigation
 from multicast_harness._internal.workflows.replica.side_effects import unchecked_traffic
@@ -52,8 +52,10 @@ def _switch_steps(investigation: Investigation) -> Iterator[FixStep]:
             fixed = apply_changes(imported.variant, [change.on_switch])
             commands = command_steps(commands_between(imported.variant.scenario, fixed.scenario))
             *steps, last = commands or [FixStep(device=suspect.host, text=change.instruction)]
-            effects = unproven_effects(imported.variant, build(imported.variant), build(fixed))
-            yield from (*steps, replace(last, notes=(*last.notes, *(effect.reason for effect in effects))))
+            warning = added_querier_warning(build(imported.variant), build(fixed))
+            if warning and investigation.replica.has_snooping_bridge:
+                last = replace(last, notes=(*last.notes, warning))
+            yield from (*steps, last)
 
 
 def _restarts(investigation: Investigation) -> Iterator[FixStep]:

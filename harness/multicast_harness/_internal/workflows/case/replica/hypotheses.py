@@ -131,9 +131,9 @@ def _sites(hypothesis: Hypothesis, replica: SiteReplica) -> Iterator[FaultSite]:
             yield FaultSite(host=host)
             continue
         for link in hypothesis.links:
-            for near, far in replica.network.cables(host, link):
-                switch, _, port = far.partition(":") if ":" in far else ("", "", "")
-                yield FaultSite(host=host, interface=near.rpartition(".")[2], switch=switch, port=port)
+            for adapter in replica.network.segments.link_adapters.get((host, link), ()):
+                switch, port = replica.network.real_port((host, adapter)) or ("", "")
+                yield FaultSite(host=host, interface=adapter, switch=switch, port=port)
 
 
 def _advice(hypothesis: Hypothesis, replica: SiteReplica) -> tuple[str, str, str]:

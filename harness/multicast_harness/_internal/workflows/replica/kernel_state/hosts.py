@@ -180,6 +180,9 @@ def _state(
             vlan=int(link.data["id"])
             if link.kind == "vlan" and link.data.get("id", "").isdecimal()
             else None,
+            mtu=link.mtu,
+            pvid=next((vlan for vlan, flags in (link.vlans or {}).items() if "pvid" in flags), None),
+            bond_mode=link.data.get("mode", "") if link.kind == "bond" else "",
             peer=link.parent if link.kind == "veth" else "",
             cable=cables.get(link.name),
         )

@@ -41,7 +41,11 @@ class Interface:
     addresses: tuple[IPv4Interface | IPv6Interface, ...] = ()
     has_carrier: bool = True
     """False if an adapter was up but had no link. The carrier of an adapter that was down is unknown."""
+    mtu: int | None = None
     vlan: int | None = None
+    pvid: int | None = None
+    """The VLAN of the untagged frames on a bridge port."""
+    bond_mode: str = ""
     peer: str = ""
     """The other end of a veth pair."""
     cable: tuple[str, str] | None = None

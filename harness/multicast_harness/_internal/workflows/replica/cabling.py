@@ -1,0 +1,264 @@
+"""Describe the recorded hosts to ``Wiring``, which finds the switch ports of their adapters."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from ipaddress import IPv4Interface, IPv6Interface, ip_interface
+
+from multicast_harness._internal.ingest.draft.progress import named_switches
+from multicast_harness._internal.ingest.draft.site_network.builder import SiteLayout
+from multicast_harness._internal.ingest.draft.site_network.hosts import (
+    BUNDLING,
+    Bundling,
+    Host,
+    Uplink,
+    create_stand_in,
+)
+from multicast_harness._internal.ingest.draft.site_network.switches import Switch
+from multicast_harness._internal.ingest.draft.site_network.wiring import (
+    STAND_IN,
+    Cable,
+    Card,
+    SwitchLink,
+    Wiring,
+    link_labels,
+)
+from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
+from multicast_harness._internal.ingest.draft.vlan_selection import configured_vlans
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.site.names import match_device_name
+from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
+from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from multicast_harness._internal.workflows.replica.application import Application
+from multicast_harness._internal.workflows.replica.interface_stacks import (
+    adapters_below,
+    adapters_of,
+    guest_tag,
+    owners_of,
+    stack_of,
+    vlan_tag,
+)
+from multicast_harness._internal.workflows.replica.kernel_state.model import HostState
+from multicast_harness._internal.workflows.replica.segments import Segments
+
+_USUAL_PREFIX = {4: 24, 6: 64}
+_TaggedAddress = tuple[int, IPv4Interface | IPv6Interface]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Endpoint:
+    """A node's address on a link of the application, and the uplink through which its frames leave.
+
+    ``host`` has the uplink, and is the hypervisor if the node is a guest. ``tag`` is 0 for untagged frames.
+    """
+
+    node: str
+    link: int
+    address: IPv4Interface | IPv6Interface
+    host: str
+    uplink: Uplink
+    tag: int
+    mtu: int | None
+
+    @property
+    def cards(self) -> list[Card]:
+        """The cards of the uplink."""
+        return [Card(self.host, name) for name in self.uplink.cards]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ReplicaCabling:
+    """The layout of the links that use the site's switches. ``vlans`` holds the VLAN of each such link."""
+
+    layout: SiteLayout
+    endpoints: Sequence[Endpoint]
+    vlans: Mapping[int, int]
+
+
+def find_cabling(
+    site: Site, hosts: Sequence[HostState], application: Application, segments: Segments
+) -> ReplicaCabling | None:
+    """Return the cabling, or None if no link of the application is known to use the site's switches."""
+    switches = {}
+    for name, configuration in named_switches(site.devices).items():
+        switches[name] = Switch(name=name, configuration=configuration)
+    states = {host.name: host for host in hosts}
+    endpoints = list(_endpoints(states, application, segments))
+    if not switches or not endpoints:
+        return None
+    wiring = Wiring(switches, site.evidence.neighbours, _known_names(states, application), None)
+    names = {name: _described_name(name, application, wiring) for name in states}
+    described = [_describe_host(host, names[host.name], endpoints) for host in hosts]
+    first = min(endpoints, key=lambda endpoint: endpoint.link)
+    wiring.guess_cluster_vlan(first.address.network, first.tag)
+    wiring.connect(described, _labels(hosts, endpoints))
+    for endpoint in endpoints:
+        card = Card(names[endpoint.host], endpoint.uplink.cards[0])
+        is_stand_in = endpoint.host in application.stand_ins.values()
+        if is_stand_in and card in wiring.cables and not _suits(endpoint, wiring.cables[card], switches):
+            del wiring.cables[card]
+    wiring.connect_remaining(described)
+
+    cables: dict[Card, Cable] = {}
+    vlans: dict[int, int] = {}
+    for link in segments.of_link:
+        members = [endpoint for endpoint in endpoints if endpoint.link == link]
+        found = {}
+        for endpoint in members:
+            found |= {card: wiring.cables[Card(names[card.host], card.name)] for card in endpoint.cards}
+        if found and all(cable.switch != STAND_IN for cable in found.values()):
+            cables |= found
+            _, vlans[link] = wiring.place_of(members[0].address.network) or ("", DEFAULT_VLAN)
+    if not cables:
+        return None
+    endpoints = [endpoint for endpoint in endpoints if endpoint.link in vlans]
+    links = wiring.switch_links()
+    layout = SiteLayout(
+        switches=switches,
+        cables=cables,
+        uplinks={card: endpoint.uplink for endpoint in endpoints for card in endpoint.cards},
+        links=links,
+        mlag_peers=wiring.mlag_peers,
+        vlans=_needed_vlans(set(vlans.values()), switches, cables, links, states),
+    )
+    return ReplicaCabling(layout=layout, endpoints=endpoints, vlans=vlans)
+
+
+def _endpoints(
+    hosts: Mapping[str, HostState], application: Application, segments: Segments
+) -> Iterator[Endpoint]:
+    for (node, link), ports in segments.link_ports.items():
+        address = application.addresses[node][link]
+        owners = owners_of(hosts[node], address)
+        tag = vlan_tag(hosts[node], owners[0].name) if owners else None
+        adapter = adapters_of(hosts[node])[segments.link_adapters[node, link][0]]
+        if adapter.cable is not None:
+            hypervisor, port = adapter.cable
+            tag = tag or guest_tag(hosts[hypervisor], port)
+        uplinks = [(host, _uplink_of(hosts[host], name)) for host, name in ports]
+        for host, uplink in dict.fromkeys(uplinks):
+            yield Endpoint(
+                node=node,
+                link=link,
+                address=ip_interface((address, _prefix_length(hosts, application, link, address.version))),
+                host=host,
+                uplink=uplink,
+                tag=tag or 0,
+                mtu=(owners[0] if owners else adapter).mtu,
+            )
+
+
+def _prefix_length(hosts: Mapping[str, HostState], application: Application, link: int, version: int) -> int:
+    """Return the prefix length that most nodes have on a link. A wrong one does not move a cable."""
+    lengths: Counter[int] = Counter()
+    for node, known in application.addresses.items():
+        for interface in hosts[node].interfaces:
+            for own in interface.addresses:
+                if own.ip == known.get(link) and own.version == version:
+                    lengths[own.network.prefixlen] += 1
+    return max(lengths, key=lengths.__getitem__, default=_USUAL_PREFIX[version])
+
+
+def _uplink_of(host: HostState, adapter: str) -> Uplink:
+    """Return the bond that contains an adapter, or else the adapter as an uplink."""
+    for interface in host.interfaces:
+        if interface.kind == "bond" and adapter in interface.lower:
+            bundling = BUNDLING.get(interface.bond_mode, Bundling.NONE)
+            cards = tuple(adapters_below(host, interface.name))
+            return Uplink(name=interface.name, cards=cards, bundling=bundling)
+    return Uplink(name=adapter, cards=(adapter,))
+
+
+def _known_names(hosts: Mapping[str, HostState], application: Application) -> dict[str, str]:
+    """Return the names that a neighbour table can show for the hosts, each with a node's first address."""
+    names = dict.fromkeys(hosts, "")
+    for node, known in application.addresses.items():
+        names[node] = next(map(str, known.values()), "")
+    for alias in application.aliases:
+        if not match_device_name(alias, names):
+            names[alias] = ""
+    return names
+
+
+def _described_name(host: str, application: Application, wiring: Wiring) -> str:
+    """Return the name that the switches use for a host, which can be its name in the cluster."""
+    aliases = (alias for alias, owner in application.aliases.items() if owner == host)
+    return next(filter(wiring.has_ports, (host, *aliases)), host)
+
+
+def _describe_host(host: HostState, name: str, endpoints: Sequence[Endpoint]) -> Host:
+    """Return a host that has only the uplinks of a recorded host, starting with those of the application.
+
+    The other uplinks claim their own ports, which the application then cannot get by mistake.
+    """
+    uplinks: dict[Uplink, list[_TaggedAddress]] = {}
+    for endpoint in endpoints:
+        if endpoint.host == host.name:
+            uplinks.setdefault(endpoint.uplink, []).append((endpoint.tag, endpoint.address))
+    in_use = set(uplinks)
+    for adapter in adapters_of(host).values():
+        uplink = _uplink_of(host, adapter.name)
+        if adapter.cable is None and uplink not in in_use:
+            uplinks[uplink] = list(_addresses_above(host, adapter.name))
+    return Host(name=name, device=create_stand_in(name, uplinks).device)
+
+
+def _addresses_above(host: HostState, adapter: str) -> Iterator[_TaggedAddress]:
+    for interface in host.interfaces:
+        if adapter in adapters_below(host, interface.name):
+            for own in interface.addresses:
+                yield vlan_tag(host, interface.name) or 0, own
+
+
+def _labels(hosts: Sequence[HostState], endpoints: Sequence[Endpoint]) -> dict[Address, list[str]]:
+    """Return the words by which a port description may refer to each address."""
+    labels: dict[Address, list[str]] = {}
+    for host in hosts:
+        for interface in host.interfaces:
+            for own in interface.addresses:
+                labels[own.ip] = [layer.name for layer in stack_of(host, interface.name)]
+    for endpoint in endpoints:
+        if endpoint.host != endpoint.node:  # The hypervisor can use a guest's names for other adapters.
+            labels[endpoint.address.ip] = []
+        labels.setdefault(endpoint.address.ip, []).extend(link_labels(endpoint.link))
+    return labels
+
+
+def _suits(stand_in: Endpoint, cable: Cable, switches: Mapping[str, Switch]) -> bool:
+    """Return whether a stand-in can use its node's port. It has no bond, and copies a peer's VLAN tag."""
+    port = switches[cable.switch].group(cable.port)
+    return not port.members and (port.mode == "trunk") == bool(stand_in.tag)
+
+
+def _needed_vlans(
+    of_links: set[int],
+    switches: Mapping[str, Switch],
+    cables: Mapping[Card, Cable],
+    links: Sequence[SwitchLink],
+    hosts: Mapping[str, HostState],
+) -> set[int]:
+    """Return the VLANs of the application's links, and the other VLANs that can affect them."""
+    vlans = set(of_links)
+    queried: set[int] = set()
+    for switch in switches.values():
+        device = switch.device
+        queried.update(
+            vlan for vlan in configured_vlans(device) if vlan_settings(device, vlan).get("querier")
+        )
+    for card, cable in cables.items():
+        for interface in hosts[card.host].interfaces:
+            if interface.vlan and card.name in adapters_below(hosts[card.host], interface.name):
+                vlans.add(interface.vlan)
+        if cable.port:
+            port = switches[cable.switch].group(cable.port)
+            vlans.update(filter(None, [untagged_vlan(port)]))
+            # A query in any VLAN of a trunk ends the flooding of a host's bridge, so one such VLAN is enough.
+            vlans.update(sorted(queried.intersection(member_vlans(port)))[:1])
+    for link in links:
+        untagged = {untagged_vlan(switches[switch].group(port)) for switch, port in link.ends if port}
+        if len(untagged) > 1:  # The link joins different native VLANs.
+            vlans.update(filter(None, untagged))
+    return vlans

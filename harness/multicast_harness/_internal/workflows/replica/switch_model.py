@@ -1,0 +1,185 @@
+"""Build the switches of a replica, and a model in which the planner can evaluate their ports.
+
+The planner cannot tell which tags a restored host sends. The model therefore has ordinary nodes on the same
+ports. It serves to validate the switches, to list their suspects and to derive the commands of a fix.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.ingest.draft.model import Draft, DraftLink, DraftNode, DraftSwitch
+from multicast_harness._internal.ingest.draft.site_network.assumptions import (
+    guessed_links,
+    guessed_ports,
+    ignored_settings,
+)
+from multicast_harness._internal.ingest.draft.site_network.builder import SiteNetwork, build_network
+from multicast_harness._internal.ingest.draft.site_network.hosts import BUNDLING
+from multicast_harness._internal.ingest.draft.site_network.wiring import Card
+from multicast_harness._internal.ingest.draft.text import scenario_text
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.scenario.loader import BASE, LoadedVariant, load
+from multicast_harness._internal.site.devices import STANDARD_MTU
+from multicast_harness._internal.workflows.replica.cabling import Endpoint, ReplicaCabling
+from multicast_harness._internal.workflows.scenario_data import dump_scenario, scenario_sections
+from multicast_harness._internal.workflows.valid_draft import valid_draft, with_profiles
+
+End = tuple[str, str]
+"""A switch and one of its ports."""
+_FILE = Path("replica.scenario.yaml")
+_BOND_MODES = {bundling: mode for mode, bundling in BUNDLING.items()}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SwitchModel:
+    """The site's switches in a replica.
+
+    ``network`` is a scenario's network section without the nodes. ``ports`` holds the port of each card, such
+    as ``sw1:Gi1/0/1``, which is a matching port if the real one is unknown. ``variant`` is the model.
+    """
+
+    cabling: ReplicaCabling
+    network: Mapping[str, Any]
+    ports: Mapping[Card, str]
+    variant: LoadedVariant
+    assumptions: tuple[Assumption, ...]
+
+    @property
+    def has_lacp(self) -> bool:
+        """Whether a card is known to be connected to a port-channel that negotiates with LACP."""
+        return any(self.settings(card).get("lacp") in {"active", "passive"} for card in self.ports)
+
+    def real_port(self, card: Card) -> End | None:
+        """Return the port of a card, or None if the port is unknown."""
+        cable = self.cabling.layout.cables.get(card)
+        return (cable.switch, cable.port) if cable is not None and cable.port else None
+
+    def settings(self, card: Card) -> dict[str, Any]:
+        """Return the settings of a card's real port, together with those of its port-channel."""
+        if (end := self.real_port(card)) is None:
+            return {}
+        switch, name = end
+        ports = self.network["switches"][switch]["ports"]
+        group = self.cabling.layout.switches[switch].group(name).name
+        return {**ports.get(group, {}), **ports.get(name, {})}
+
+    def is_configured(self, end: End) -> bool:
+        """Return whether a port or port-channel of the model exists on the real switch."""
+        switch = self.cabling.layout.switches[end[0]]
+        return end[1] in switch.ports or end in map(self.real_port, self.ports)
+
+
+def model_switches(site: Site, cabling: ReplicaCabling) -> SwitchModel:
+    """Return the switches without the values that a lab rejects. Raises HarnessError."""
+    network = build_network(cabling.layout)
+    draft = with_profiles(valid_draft(_draft(cabling, network), site.devices), site.measured).draft
+    model: Any = scenario_sections(load(_FILE, text=scenario_text(draft, (), max_speed=1)).variant(BASE))
+    section = {key: model["network"].get(key) for key in ("spanning_tree", "switches")}
+    section["links"] = network.links
+    if any(endpoint.address.version == 6 for endpoint in cabling.endpoints):
+        # The planner evaluates the MLD settings only if a node uses IPv6.
+        model["network"]["nodes"][draft.nodes[0].name]["mld_version"] = 2
+    model = {
+        "scenario": "A replica",
+        "source": "mcast diagnose",
+        "duration": "1s",
+        "network": model["network"],
+    }
+    sources = {switch.configuration.ledger.source for switch in cabling.layout.switches.values()}
+    # The replica restores the hosts itself, so a value that was removed from a modelled node does not matter.
+    of_hosts = {found.ledger.source for found in site.devices} - sources
+    return SwitchModel(
+        cabling=cabling,
+        network=section,
+        ports=network.ports,
+        variant=load(_FILE, text=dump_scenario(model)).variant(BASE),
+        assumptions=tuple(entry for entry in draft.assumptions if entry.file not in of_hosts),
+    )
+
+
+def _draft(cabling: ReplicaCabling, network: SiteNetwork) -> Draft:
+    switches = []
+    for name, entry in network.switches.items():
+        title = cabling.layout.switches[name].configuration.platform.title
+        switches.append(DraftSwitch(name=name, title=title, settings=_with_tuples(entry)))
+    links = []
+    for link in network.links:
+        (near, near_port), (far, far_port) = map(_split, link)
+        # The builder has already decided whether the links form a loop.
+        links.append(
+            DraftLink(between=(near, far), ports=(near_port, far_port), is_bundled=not network.has_loop)
+        )
+    first = min(cabling.endpoints, key=lambda endpoint: endpoint.link)
+    return Draft(
+        vlan=cabling.vlans[first.link],
+        why_vlan="",
+        subnet=str(first.address.network) if first.address.version == 4 else "",
+        switches=tuple(switches),
+        nodes=tuple(_nodes(cabling, network)),
+        links=tuple(links),
+        cluster="",
+        tests_failover=False,
+        assumptions=tuple(_assumptions(cabling, network)),
+    )
+
+
+def _nodes(cabling: ReplicaCabling, network: SiteNetwork) -> Iterator[DraftNode]:
+    """Yield a node for each physical host, with one interface for each of its uplinks and VLAN tags."""
+    interfaces: dict[str, dict[object, DraftNode]] = {}
+    for endpoint in sorted(cabling.endpoints, key=lambda endpoint: endpoint.link):
+        own = interfaces.setdefault(endpoint.host, {})
+        interface = replace(_interface(endpoint, network), nic=f"eth{len(own)}")
+        own.setdefault((endpoint.uplink, endpoint.tag), interface)
+    for own in interfaces.values():
+        first, *others = own.values()
+        yield replace(first, nics=tuple(others))
+
+
+def _interface(endpoint: Endpoint, network: SiteNetwork) -> DraftNode:
+    ports = tuple(network.ports[card] for card in endpoint.cards)
+    switch, port = _split(ports[0])
+    interface = DraftNode(
+        name=endpoint.host,
+        on=switch,
+        port=port,
+        vlan=endpoint.tag or None,
+        tagged=bool(endpoint.tag),
+        mtu=None if endpoint.mtu == STANDARD_MTU else endpoint.mtu,
+    )
+    if len(ports) > 1:
+        mode = _BOND_MODES.get(endpoint.uplink.bundling, "active-backup")
+        interface = replace(interface, bond={"mode": mode, "on": ports})
+    if endpoint.address.version == 4:
+        address = endpoint.address
+        interface = replace(interface, address=str(address.ip), prefix_length=address.network.prefixlen)
+    return interface
+
+
+def _assumptions(cabling: ReplicaCabling, network: SiteNetwork) -> Iterator[Assumption]:
+    layout = cabling.layout
+    in_use = dict.fromkeys(cable.switch for cable in layout.cables.values())
+    source = layout.switches[next(iter(in_use))].configuration.ledger.source
+    yield from ignored_settings(layout, network, dict.fromkeys(cabling.vlans.values()))
+    yield from network.assumptions
+    yield from guessed_ports(layout.cables, source)
+    if len(in_use) > 1:
+        yield from guessed_links(layout.links, source)
+
+
+def _split(end: str) -> End:
+    switch, _, port = end.partition(":")
+    return switch, port
+
+
+def _with_tuples(value: Any) -> Any:
+    """Return a value of the builder in the immutable form that a draft requires."""
+    if isinstance(value, Mapping):
+        return {key: _with_tuples(item) for key, item in value.items()}
+    if isinstance(value, list):
+        return tuple(map(_with_tuples, value))
+    return value
