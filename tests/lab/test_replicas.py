@@ -132,6 +132,9 @@ def test_switch_setting_is_found_in_the_same_search(archives, tmp_path):
     assert [step.commands for step in report.fix.steps] == [
         ("interface GigabitEthernet1/0/3", " no shutdown")
     ]
+    # The port is shut down under the running cluster, and enabled again later.
+    fault, fix = build_all(Path("case.scenario.yaml"), text=case.as_scenario())
+    assert (len(fault.configure_steps), len(fix.configure_steps)) == (1, 2)
 
 
 def test_time_limit_ends_the_search_with_the_findings_so_far(archives, monkeypatch):

@@ -12,7 +12,7 @@ from multicast_harness._internal.workflows.replica.hypotheses import Hypothesis
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostChange
 from multicast_harness._internal.workflows.replica.linux_states import LinuxStates, Section, format_commands
 from multicast_harness._internal.workflows.replica.site_replica import SiteReplica
-from multicast_harness._internal.workflows.scenario_data import BlockList, OneLine, variant_changes
+from multicast_harness._internal.workflows.scenario_data import BlockList, OneLine
 from multicast_harness._internal.workflows.trial import duration
 
 FAULT, FIX = "fault", "fix"
@@ -96,11 +96,6 @@ class ClusterScenario:
         if fix is not None:
             end_s = self.restarted_s if restarts else self.recovered_s
             variants[FIX] = {"role": FIX, "duration": duration(end_s + 1)}
-            # A timeline step cannot change the ports of a switch, so the variant starts with such changes.
-            if on_switches := [entry for entry in fix if entry[1].on_switch is not None]:
-                variants[FIX]["network"] = variant_changes(
-                    network, states.network((*initial, *on_switches), "healthy")
-                )
             if steps := BlockList(self._fix_steps(states, fix, restarts=restarts)):
                 variants[FIX]["timeline"] = steps
         sections = {
@@ -150,6 +145,7 @@ class ClusterScenario:
 
     def _fault_steps(self, states: LinuxStates) -> Iterator[Section]:
         onset = self.onset
+        yield from _at(self.fault_s, states.configure((*onset.permanent, *onset.healthy), onset.permanent))
         yield from _at(self.fault_s, states.revert(onset.healthy, "healthy"))
         for host in onset.forgetful:
             flush = {"node": host, "commands": format_commands([_FLUSH_NEIGHBOURS])}
@@ -161,6 +157,8 @@ class ClusterScenario:
     def _fix_steps(
         self, states: LinuxStates, fix: Sequence[HostChange], *, restarts: bool
     ) -> Iterator[Section]:
+        permanent = self.onset.permanent
+        yield from _at(self.observed_s + 1, states.configure(permanent, (*permanent, *fix)))
         yield from _at(self.observed_s + 1, states.apply(fix, "fixed"))
         yield from _at(self.observed_s + 1, self.onset.injection.removal if self.onset.injection else ())
         for index, node in enumerate(self._replica.application.daemon_hosts if restarts else ()):

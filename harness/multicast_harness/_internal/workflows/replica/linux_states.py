@@ -1,4 +1,4 @@
-"""Write the hosts' state as the ``linux_states`` of a scenario, and their changes as timeline steps."""
+"""Write the hosts' state as the ``linux_states`` of a scenario, and all changes as timeline steps."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Any
 from multicast_harness._internal.site.linux_commands import LinuxCommand, command
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostChange, HostState
 from multicast_harness._internal.workflows.replica.site_replica import SiteReplica
-from multicast_harness._internal.workflows.scenario_data import BlockList, OneLine
+from multicast_harness._internal.workflows.scenario_data import BlockList, OneLine, variant_changes
 
 Section = dict[str, Any]
 _FLUSH = command("nft", "flush", "ruleset")
@@ -46,6 +46,12 @@ class LinuxStates:
             yield from self._steps(name, changes, (), label, undo)
             yield from ({"link_down": f"{name}.{adapter}"} for adapter in _connected(name, changes))
 
+    def configure(self, before: Sequence[HostChange], after: Sequence[HostChange]) -> Iterator[Section]:
+        """Yield the step that replaces some changes to the running switches with others, if they differ."""
+        old, new = (self._replica.network_section(changes)["switches"] for changes in (before, after))
+        if difference := variant_changes(old, new):
+            yield {"configure": {"switches": difference}}
+
     def _steps(
         self,
         name: str,
@@ -77,7 +83,7 @@ class LinuxStates:
 
 def can_revert(change: HostChange) -> bool:
     """Return whether timeline steps can undo a change while the replica is running."""
-    return change[1].on_switch is None and bool(change[1].undo or not change[1].commands)
+    return bool(change[1].undo or not change[1].commands)
 
 
 def format_commands(commands: Iterable[LinuxCommand]) -> list[Any]:

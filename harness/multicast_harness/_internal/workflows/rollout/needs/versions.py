@@ -13,9 +13,10 @@ from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.fencing import guess_fencing, has_proxmox_bridge
 from multicast_harness._internal.ingest.draft.hosts.uplinks import possible_host_names
 from multicast_harness._internal.ingest.draft.progress import named_switches
+from multicast_harness._internal.ingest.draft.site_network.assumptions import guessed_links, guessed_ports
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host, create_stand_in
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
-from multicast_harness._internal.ingest.draft.site_network.wiring import Card, Wiring
+from multicast_harness._internal.ingest.draft.site_network.wiring import Card, Wiring, link_labels
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.node_firewalls import SiteFirewalls
 from multicast_harness._internal.net.wire.membership import Address
@@ -84,8 +85,7 @@ class _Resolver:
         for config in self._clusters:
             for node in cluster_nodes(config):
                 for number, address in link_addresses(config, node).items():
-                    words = (f"{kind}{space}{number}" for kind in ("ring", "link") for space in ("", " "))
-                    self._labels |= {address: tuple(words)} if address else {}
+                    self._labels |= {address: link_labels(number)} if address else {}
         self._configurations = [self._identify_hosts(site) for site in sites]
         self._outside: dict[str, dict[str, IPv4Interface | IPv6Interface]] = {}
         """The addresses of the stand-ins that are not nodes, by the names of their cards."""
@@ -368,26 +368,13 @@ class _Resolver:
         for name in (name for name in stand_ins if name not in self._nodes):
             addresses = ", ".join(str(own.value.ip) for own in state.hosts[name].addresses)
             yield code.assumption(file=source, reason=f"a host without a firewall stands in for {addresses}")
-        cards = [card for card, cable in state.cables.items() if cable.is_guess]
         if not state.switches:
             reason = "the input has no switch configuration, so the switches are assumed to suit the hosts"
             yield AssumptionCode.GENERIC_SWITCH.assumption(file=source, reason=reason)
-        elif cards:
-            names = abbreviate([f"{card.host} {card.name}" for card in cards], _MAX_NAMED)
-            reason = (
-                f"the switch ports of {names} are guessed; name the host and its card in each port's "
-                "description"
-            )
-            yield AssumptionCode.NODE_PLACEMENT.assumption(file=source, reason=reason)
-        unknown = (
-            link for link in state.setting.links if link.is_guess or not all(port for _, port in link.ends)
-        )
-        for link in unknown if _spans_switches(state) else ():
-            reason = (
-                f"the link between {' and '.join(sorted(link.switches))} is assumed to carry every VLAN "
-                "at an unknown port"
-            )
-            yield AssumptionCode.NODE_PLACEMENT.assumption(file=source, reason=reason)
+        else:
+            yield from guessed_ports(state.cables, source)
+        if _spans_switches(state):
+            yield from guessed_links(state.setting.links, source)
         yield from self._firewalls(self._sites[1], list(state.hosts)).unassigned
         yield from state.ceph.assumptions if state.ceph else ()
 
