@@ -72,6 +72,14 @@ def contains_name(text: str, name: str) -> bool:
     return bool(name) and re.search(pattern, text, re.IGNORECASE) is not None
 
 
+def link_labels(number: int) -> tuple[str, ...]:
+    """Return the words by which a description may refer to a link of the cluster, such as ``ring1``."""
+    labels: list[str] = []
+    for kind in ("ring", "link"):
+        labels += (f"{kind}{separator}{number}" for separator in ("", " ", "-", "_"))
+    return tuple(labels)
+
+
 def is_controller(text: str) -> bool:
     """Return whether a description or LLDP system name refers to a management controller."""
     return _purpose(words(text)) is Certainty.CONTROLLER

@@ -6,7 +6,6 @@ already depends on, and the guess is reported as an assumption.
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
@@ -28,13 +27,13 @@ from multicast_harness._internal.ingest.draft.nodes import NodeIdentity, attach_
 from multicast_harness._internal.ingest.draft.reimport.earlier_cabling import carried_over
 from multicast_harness._internal.ingest.draft.vlan import vlan_by_address
 from multicast_harness._internal.site.cabling import Cabling
-from multicast_harness._internal.site.descriptions import INTERFACE
+from multicast_harness._internal.site.descriptions import INTERFACE, link_labels
 from multicast_harness._internal.site.devices import STANDARD_MTU, Port
 from multicast_harness._internal.site.names import join_names
 from multicast_harness._internal.site.port_index import untagged_vlan
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 
-_LINK_LABEL = re.compile(r"(?<![a-z])(?:ring|link)[ _-]?([0-7])(?!\d)", re.IGNORECASE)
+_LINK_NUMBERS = range(8)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -252,10 +251,15 @@ class PortAssigner:
         way = network.uplinks.get(name)
         words = [network.addresses[name], *(() if way is None else interface_names(way))]
         named = [place for place in places if place.names_any(words)]
-        labels = [{int(number) for number in _LINK_LABEL.findall(place.text)} for place in places]
-        if named or not set().union(*labels) <= {other.link for other in self._networks}:
+        if named:
             return named
-        return [place for place, own in zip(places, labels, strict=True) if network.link in own]
+        # Descriptions that also refer to a link which the cluster lacks must have another numbering.
+        unused = set(_LINK_NUMBERS).difference(other.link for other in self._networks)
+        for number in unused:
+            if any(place.names_any(link_labels(number)) for place in places):
+                return []
+        labels = () if network.link is None else link_labels(network.link)
+        return [place for place in places if place.names_any(labels)]
 
     def _groups(self, interfaces: Iterable[DraftNode]) -> set[tuple[str, str]]:
         ends = (end for interface in interfaces for end in interface.ends if end[1])

@@ -158,7 +158,7 @@ class OtherNetworks:
             )
             own = replace(
                 site,
-                vlan=placed.vlan,
+                connected=replace(site.connected, cluster_vlan=placed.vlan),
                 places=placed.places,
                 uplinks=dict.fromkeys(network.addresses) | dict(network.uplinks),
             )

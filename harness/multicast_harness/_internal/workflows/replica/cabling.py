@@ -23,12 +23,12 @@ from multicast_harness._internal.ingest.draft.site_network.wiring import (
     Card,
     SwitchLink,
     Wiring,
-    link_labels,
 )
 from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
 from multicast_harness._internal.ingest.draft.vlan_selection import configured_vlans
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.site.descriptions import link_labels
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
@@ -93,7 +93,7 @@ def find_cabling(
     names = {name: _described_name(name, application, wiring) for name in states}
     described = [_describe_host(host, names[host.name], endpoints) for host in hosts]
     first = min(endpoints, key=lambda endpoint: endpoint.link)
-    wiring.guess_cluster_vlan(first.address.network, first.tag)
+    wiring.guess_cluster_vlan(first.address, first.tag)
     wiring.connect(described, _labels(hosts, endpoints))
     for endpoint in endpoints:
         card = Card(names[endpoint.host], endpoint.uplink.cards[0])

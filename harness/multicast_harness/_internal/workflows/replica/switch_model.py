@@ -19,7 +19,7 @@ from multicast_harness._internal.ingest.draft.site_network.assumptions import (
     ignored_settings,
 )
 from multicast_harness._internal.ingest.draft.site_network.builder import SiteNetwork, build_network
-from multicast_harness._internal.ingest.draft.site_network.hosts import BUNDLING
+from multicast_harness._internal.ingest.draft.site_network.hosts import Bundling
 from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.ingest.draft.text import scenario_text
 from multicast_harness._internal.ingest.load import Site
@@ -32,7 +32,7 @@ from multicast_harness._internal.workflows.valid_draft import valid_draft, with_
 End = tuple[str, str]
 """A switch and one of its ports."""
 _FILE = Path("replica.scenario.yaml")
-_BOND_MODES = {bundling: mode for mode, bundling in BUNDLING.items()}
+_BOND_MODES = {Bundling.LACP: "802.3ad", Bundling.STATIC: "balance-xor", Bundling.NONE: "active-backup"}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -152,8 +152,7 @@ def _interface(endpoint: Endpoint, network: SiteNetwork) -> DraftNode:
         mtu=None if endpoint.mtu == STANDARD_MTU else endpoint.mtu,
     )
     if len(ports) > 1:
-        mode = _BOND_MODES.get(endpoint.uplink.bundling, "active-backup")
-        interface = replace(interface, bond={"mode": mode, "on": ports})
+        interface = replace(interface, bond={"mode": _BOND_MODES[endpoint.uplink.bundling], "on": ports})
     if endpoint.address.version == 4:
         address = endpoint.address
         interface = replace(interface, address=str(address.ip), prefix_length=address.network.prefixlen)

@@ -27,7 +27,7 @@ class Bundling(Enum):
     LACP = auto()
 
 
-BUNDLING = {"802.3ad": Bundling.LACP, "balance-xor": Bundling.STATIC}
+BUNDLING = {"802.3ad": Bundling.LACP, "balance-xor": Bundling.STATIC, "balance-rr": Bundling.STATIC}
 """The link aggregation that the modes of a Linux bond require."""
 
 

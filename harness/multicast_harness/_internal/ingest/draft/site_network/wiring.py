@@ -16,7 +16,7 @@ from multicast_harness._internal.ingest.draft.cables import SwitchCables, mlag_p
 from multicast_harness._internal.ingest.draft.hosts.uplinks import ipv4_addresses
 from multicast_harness._internal.ingest.draft.site_network.hosts import Bundling, Host, Uplink
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
-from multicast_harness._internal.ingest.draft.vlan import choose_vlan
+from multicast_harness._internal.ingest.draft.vlan import choose_vlan, vlan_by_address
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.cabling import Cabling, Candidate, for_interface
 from multicast_harness._internal.site.descriptions import Certainty, contains_name
@@ -73,11 +73,6 @@ def lag_bundling(port: Port) -> Bundling:
     return Bundling.STATIC if port.lacp == "off" else Bundling.LACP
 
 
-def link_labels(number: int) -> tuple[str, ...]:
-    """Return the words by which a port description may refer to a link of the cluster."""
-    return f"ring{number}", f"ring {number}", f"link{number}", f"link {number}"
-
-
 class Wiring:
     """The cables of one version of a site. The cables of ``earlier`` stay unless this version moves them."""
 
@@ -106,17 +101,19 @@ class Wiring:
                 if routed is not None and routed.vlan and not routed.parent:
                     self._places.setdefault(address.network, (name, routed.vlan))
 
-    def guess_cluster_vlan(self, subnet: Subnet, tag: int) -> None:
-        """Place the cluster's subnet in the VLAN of its ``tag``, or else in a VLAN with a suitable name.
+    def guess_cluster_vlan(self, address: _Interface, tag: int) -> None:
+        """Place the subnet of a node's first link by the rules with which the importer selects the VLAN.
 
-        Call this before ``connect``. A switch address in the subnet and the hosts' ports take precedence.
+        The evidence is a switch address, the node's ``tag``, or the name of a VLAN. Call this before
+        ``connect``, where the ports of the hosts take precedence.
         """
+        subnet, vlan = address.network, tag
         if subnet in self._places:
             return
-        vlan = tag
-        if not tag:
-            taken = {number for _, number in self._places.values()}
-            choice = choose_vlan(self._cabling, (), {}, taken)
+        choice = vlan_by_address(self._cabling.devices, (), {"": str(address.ip)})
+        if choice is not None or not tag:
+            taken = {number for _, number in self._places.values()} if choice is None else set()
+            choice = choice or choose_vlan(self._cabling, (), {}, taken)
             if choice.is_guess or choice.vlan in taken:
                 return
             vlan = choice.vlan or DEFAULT_VLAN

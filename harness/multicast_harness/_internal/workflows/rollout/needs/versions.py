@@ -16,12 +16,13 @@ from multicast_harness._internal.ingest.draft.progress import named_switches
 from multicast_harness._internal.ingest.draft.site_network.assumptions import guessed_links, guessed_ports
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host, create_stand_in
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
-from multicast_harness._internal.ingest.draft.site_network.wiring import Card, Wiring, link_labels
+from multicast_harness._internal.ingest.draft.site_network.wiring import Card, Wiring
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.node_firewalls import SiteFirewalls
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.attachments import FrameTracer
 from multicast_harness._internal.site.cluster import ClusterConfig, Program
+from multicast_harness._internal.site.descriptions import link_labels
 from multicast_harness._internal.site.devices import STANDARD_MTU
 from multicast_harness._internal.site.hosts import HostRoute
 from multicast_harness._internal.site.names import base_name, match_device_name, to_scenario_name
