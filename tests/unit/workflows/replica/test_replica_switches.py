@@ -1,5 +1,6 @@
 """The site's switches in a replica: their ports, their suspects, and the steps that change them."""
 
+from dataclasses import replace
 from ipaddress import ip_address
 
 import pytest
@@ -29,11 +30,12 @@ def port(number, description, *lines):
 
 @pytest.fixture
 def replica_on(tmp_path):
-    def build(sections, hosts):
-        header = "version 15.2\nhostname sw1\nvtp mode transparent\n!\nvlan 20,30,40\n!\n"
-        (file := tmp_path / "sw1.cfg").write_text(f"{header}{''.join(sections)}end\n")
+    def build(sections, hosts, **other_switches):
+        for name, own in {"sw1": sections, **other_switches}.items():
+            header = f"version 15.2\nhostname {name}\nvtp mode transparent\n!\nvlan 20,30,40\n!\n"
+            (tmp_path / f"{name}.cfg").write_text(f"{header}{''.join(own)}end\n")
         application = corosync_application(hosts)
-        network = ReplicaNetwork(hosts, application, load_site([file]))
+        network = ReplicaNetwork(hosts, application, load_site([tmp_path]))
         suspects = list(switch_suspects(network.imported, application)) if network.imported else []
         states = {state.name: state for state in hosts}
         replica = SiteReplica(hosts=states, application=application, network=network, suspects=suspects)
@@ -56,6 +58,13 @@ def edits(replica):
             if place[3] == "ports":
                 found[place[4].replace("GigabitEthernet1/0/", ""), place[5]] = value
     return found
+
+
+def count_configure_steps(replica):
+    """Plan a fault and a fix that consist of all suspects, and return the number of configure steps."""
+    resets = tuple((suspect.host, suspect.reset) for suspect in replica.suspects)
+    sections = ClusterScenario(replica, Onset(healthy=resets), is_installed=False).sections(resets)
+    return len(plan_of(sections, FIX).configure_steps)
 
 
 def test_port_in_another_vlan_than_most_is_the_only_suspect_port(replica_on):
@@ -133,6 +142,7 @@ def test_two_links_on_one_bond_use_its_port_channel(replica_on):
     assert ports_of(replica, "n1") == {"eth0": "sw1:1", "eth1": "sw1:11"}
     assert replica.network.imported.has_lacp
     assert edits(replica)["Port-channel3", "vlans"] == '"20,30"'
+    assert count_configure_steps(replica) == 2
 
 
 def test_port_of_a_hypervisor_must_carry_the_vlan_of_its_guests(replica_on):
@@ -146,9 +156,38 @@ def test_port_of_a_hypervisor_must_carry_the_vlan_of_its_guests(replica_on):
     replica = replica_on(sections, [*guests, host(3), HostState(name="hv", interfaces=interfaces)])
     assert ports_of(replica, "hv") == {"eno1": "sw1:1", "tap1": "n1.eth0", "tap2": "n2.eth0"}
     assert edits(replica) == {("1", "vlans"): '"30,20"'}
-    resets = tuple((suspect.host, suspect.reset) for suspect in replica.suspects)
-    sections = ClusterScenario(replica, Onset(healthy=resets), is_installed=False).sections(resets)
-    assert len(plan_of(sections, FIX).configure_steps) == 2
+    assert count_configure_steps(replica) == 2
+
+
+def test_single_hypervisor_with_all_nodes_uses_its_port(replica_on):
+    guests = [host(n, interface("eth0", f"10.0.0.{n}/24", cable=("hv", f"tap{n}"))) for n in NODES]
+    taps = [interface(f"tap{n}", cable=(f"n{n}", "eth0")) for n in NODES]
+    bridge = interface("vmbr0", kind="bridge", lower=("eno1", "tap1", "tap2", "tap3"))
+    hypervisor = HostState(name="hv", interfaces=(interface("eno1"), *taps, bridge))
+    replica = replica_on([port(1, "hv", access(20))], [*guests, hypervisor])
+    assert ports_of(replica, "hv")["eno1"] == "sw1:1"
+    assert replica.has_snooping_bridge
+
+
+def test_bond_of_a_host_with_a_domain_gets_a_matching_port_channel(replica_on):
+    bond = interface("bond0", "10.0.0.3/24", kind="bond", bond_mode="802.3ad", lower=("eth0", "eth1"))
+    bonded = replace(host(3, interface("eth0"), interface("eth1"), bond), name="n3.example.net")
+    replica = replica_on([port(n, f"n{n}", access(20)) for n in (1, 2)], [host(1), host(2), bonded])
+    channel = replica.network_section()["switches"]["sw1"]["ports"]["lag-n3.example.net-bond0"]
+    assert (channel["lacp"], channel["native"], len(channel["members"])) == ("active", 20, 2)
+    assert not replica.network.imported.has_lacp
+
+
+def test_trunk_that_lacks_the_vlan_is_a_suspect_in_a_loop_of_switches(replica_on):
+    switches = {}
+    for n in NODES:
+        uplinks = [port(20 + peer, f"sw{peer}", TRUNK) for peer in NODES if peer != n]
+        switches[f"sw{n}"] = [port(1, f"n{n}", access(20)), *uplinks]
+    switches["sw1"][1] = port(22, "sw2", TRUNK, "switchport trunk allowed vlan 30")
+    replica = replica_on(switches.pop("sw1"), [host(n) for n in NODES], **switches)
+    assert replica.network_section()["spanning_tree"]
+    assert edits(replica)["22", "vlans"] == '"30,20"'
+    assert count_configure_steps(replica) == 2
 
 
 def test_ignored_lines_are_listed_only_for_the_ports_in_use(replica_on):
