@@ -106,7 +106,7 @@ def find_cabling(
     vlans: dict[int, int] = {}
     for link in segments.of_link:
         members = [endpoint for endpoint in endpoints if endpoint.link == link]
-        found = {}
+        found: dict[Card, Cable] = {}
         for endpoint in members:
             found |= {card: wiring.cables[Card(names[card.host], card.name)] for card in endpoint.cards}
         if found and all(cable.switch != STAND_IN for cable in found.values()):
