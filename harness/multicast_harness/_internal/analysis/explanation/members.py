@@ -253,6 +253,8 @@ def _awaits_query(case: TracedDatagram, switch: str, since_s: float) -> Iterator
             f"{case.receiver} was queried at {format_time(last.at_s)} and may take up to "
             f"{seconds(response_s)} to answer"
         )
+    elif case.scene.configure_count:  # a later step may have stopped the queries
+        yield from trace_no_query_since(case, switch, last)
 
 
 def _lost_exchange(case: TracedDatagram, switch: str, querier: str) -> tuple[Evidence, ...]:

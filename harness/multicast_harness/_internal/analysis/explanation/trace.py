@@ -393,13 +393,21 @@ def _no_path_hop(case: TracedDatagram) -> Hop:
     why, faults = f"there is no layer 2 path from {here} to {there}", separating_faults(case)
     near, far = (access_port(scene, name).device for name in (case.sender, case.receiver))
     reasons = faults or (*_why_unconnected(scene.plan, near, far), *port_vlans(case))
-    clauses = list(faults[:2] or reasons or (why,))
-    if not any(CITATION_PREFIX in clause for clause in clauses):
-        start = case.enters_at or case.sender
-        changed = scene.changes.cite_separation(start, case.receiver)
-        clauses.append(changed and f"the new configuration separates {start} from {case.receiver}{changed}")
-    cause = sentences(scene, *clauses)
+    cause = _with_separation(case, sentences(scene, *(faults[:2] or reasons or (why,))))
     return Hop(kind=HopKind.CABLE, device=here, passes=False, why=why, because=reasons, cause=cause)
+
+
+def _with_separation(case: TracedDatagram, cause: str) -> str:
+    """Add the step that has broken the last path between the hosts, unless the cause already cites a step.
+
+    The stated fault may be older than that step, for example if it is on a redundant link.
+    """
+    start = case.enters_at or case.sender
+    changed = "" if CITATION_PREFIX in cause else case.scene.changes.cite_separation(start, case.receiver)
+    if not changed:
+        return cause
+    separation = f"the new configuration separates {start} from {case.receiver}{changed}"
+    return sentences(case.scene, cause, separation)
 
 
 def _why_unconnected(plan: Plan, here: str, there: str) -> Iterator[str]:
@@ -440,7 +448,8 @@ def _summary(case: TracedDatagram, hops: tuple[Hop, ...], delivered: bool | None
         ends = (name for name in (case.sender, case.receiver) if name not in case.scene.live_ports)
         is_managed = all(case.scene.hosts[name].managed for name in ends)
         is_certain = is_managed or stop.kind is not HopKind.CABLE
-        return stop.cause if is_certain else sentences(case.scene, stop.cause, linux)
+        cause = _with_separation(case, stop.cause)
+        return cause if is_certain else sentences(case.scene, cause, linux)
     unknown = "; ".join(hop.unknown for hop in hops if hop.unknown)
     chance = next((hop for hop in hops if hop.passes is None), None)
     if chance is not None:
