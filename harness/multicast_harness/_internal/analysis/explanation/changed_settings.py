@@ -161,7 +161,7 @@ class ChangedSettings:
     def cite_separation(self, start: str, goal: str) -> str:
         """Cite the settings that have broken the last path between two hosts or broadcast domains."""
         number = self._step_since(lambda state: not _path(state, start, goal))
-        if not number:
+        if not number or _path(self._network, start, goal):
             return ""
         before, after = self._states_around(number)
         remaining = set(map(frozenset, _links(after)))
@@ -347,7 +347,12 @@ def _describe(setting: ChangedSetting) -> str:
 
 def _links(state: Plan) -> list[_Link]:
     """Return the links that a state's configuration enables, including the links of hosts."""
-    links = [link_cable(link) for link in state.links if link.up or link.blocked]
+    links = []
+    for link in state.links:
+        # The spanning tree can unblock a link, but a bond never forwards between its members.
+        is_standby = link.blocked and state.switch(link.a[0]).is_bond
+        if (link.up or link.blocked) and not is_standby:
+            links.append(link_cable(link))
     live = by_interface(state.live_ports)
     for host in state.hosts:
         own = End(device=host.name, port="eth0")
