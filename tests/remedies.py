@@ -95,6 +95,7 @@ end
 """
 _BRIDGE_QUERIER = "\tpost-up ( echo 1 > /sys/devices/virtual/net/$IFACE/bridge/multicast_querier )\n"
 _BRIDGE_ADDRESS = _BRIDGE_QUERIER.replace("multicast_querier", "multicast_query_use_ifaddr")
+_BRIDGE_ROUTER = "\tpost-up ( echo 2 > /sys/devices/virtual/net/$IFACE/bridge/multicast_router )\n"
 _ROUTER_PORT = "set protocols igmp-snooping vlan cluster interface ge-0/0/1.0 multicast-router-interface\n"
 _FULL_STOP = (
     "stop ha",
@@ -331,8 +332,9 @@ REMEDIES = (
         fault=[_NO_EX_QUERIER],
         # By default, a bridge queries from 0.0.0.0, and the switch then relays no reports to it (RFC 4541,
         # section 2.1.1). The bridge of a node needs these reports, because it snoops too.
-        correct=[_on_bridge("eth0", _BRIDGE_ADDRESS + _BRIDGE_QUERIER)],
-        mistaken=[_on_bridge("eth1", _BRIDGE_ADDRESS + _BRIDGE_QUERIER)],
+        correct=[_on_bridge("eth0", _BRIDGE_ROUTER + _BRIDGE_ADDRESS + _BRIDGE_QUERIER)],
+        # The host drops queries from its own address, so its membership on its own bridge expires.
+        mistaken=[_on_bridge("eth0", _BRIDGE_ADDRESS + _BRIDGE_QUERIER)],
     ),
     Remedy(
         name="querier-on-linux-bridge-at-router-port",

@@ -44,7 +44,8 @@ variants:
     role: fix
     about: >-
       Bridge br1 gets an IP address and uses it for queries (`echo 1 >
-      /sys/class/net/br1/bridge/multicast_query_use_ifaddr`), so br2 learns the router port.
+      /sys/class/net/br1/bridge/multicast_query_use_ifaddr`), so br2 learns the router port. If the host of br1
+      is a member, it also needs `multicast_router 2`, because it ignores queries from its own address.
     network: {bridges: {br1: {querier: {address: 10.77.200.1}}}}
     expect:
       - {deliver: totem, from: 35s, result: all}

@@ -49,6 +49,8 @@ variants:
     role: fix
     about: >-
       With `multicast_querier 1` and `multicast_query_use_ifaddr 1`, the EX learns a router port and multicast works.
+      If the hypervisor itself is a member, it also needs `multicast_router 2`, because it ignores queries from its own
+      address.
     network: {bridges: {vmbr0: {querier: {address: 10.77.254.2, startup_interval: 62.5s}}}}
     expect:
       - {deliver: totem, from: 15s, result: all}

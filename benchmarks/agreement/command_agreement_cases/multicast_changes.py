@@ -92,7 +92,7 @@ def _junos(values: Parameters) -> Iterator[Change]:
     yield harmless("query-interval", append(file, f"set protocols igmp query-interval {30 * values.node}\n"))
     yield harmless("querier-for-guests", append(file, "set protocols igmp interface vlan.30 version 2\n"))
     yield harmless("disable-bridge-snooping", on_bridge("snooping", 0))
-    yield harmless("move-querier-to-bridge", no_querier, *bridge_querier)
+    yield harmless("move-querier-to-bridge", no_querier, *bridge_querier, on_bridge("router", 2))
     yield harmful("remove-querier", no_querier)
     yield harmful("disable-querier", append(file, "set protocols igmp interface vlan.20 disable\n"))
     yield harmful("querier-in-wrong-vlan", sub(file, "igmp interface vlan.20", "igmp interface vlan.30"))

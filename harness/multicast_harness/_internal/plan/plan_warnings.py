@@ -177,8 +177,11 @@ def _inactive_queriers(scenario: Scenario, names: Names, plan: Plan) -> Iterator
 
 
 def _duplicate_querier_addresses(network: Network, names: Names, plan: Plan) -> Iterator[PlanWarning]:
-    """Warn about switch queriers that use a host's address, because that host drops their queries."""
-    hosts = {str(host.address): host.name for host in plan.hosts}
+    """Warn about switch queriers that use a host's address, because that host drops their queries.
+
+    A host on a static router port of the querier is exempt, because it needs no membership.
+    """
+    hosts = {str(host.address): host for host in plan.hosts}
     entries = {
         device: ("network", section, name)
         for section, devices in (("switches", network.switches), ("bridges", network.bridges))
@@ -187,11 +190,16 @@ def _duplicate_querier_addresses(network: Network, names: Names, plan: Plan) -> 
     }
     for switch in plan.switches:
         querier = None if switch.is_bond else switch.behaviour[Dialect.IGMP].querier
-        if querier is not None and (host := hosts.get(str(querier.address))) and switch.chassis in entries:
-            message = (
-                f"the querier of {switch.name} uses the same address as {host}, so {host} ignores its queries"
-            )
-            yield entries[switch.chassis], message
+        host = None if querier is None else hosts.get(str(querier.address))
+        if host is None or switch.chassis not in entries:
+            continue
+        if host.switch == switch.name and host.port in switch.behaviour[Dialect.IGMP].static_router_ports:
+            continue
+        name = host.name
+        message = (
+            f"the querier of {switch.name} uses the same address as {name}, so {name} ignores its queries"
+        )
+        yield entries[switch.chassis], message
 
 
 def _limits_without_effect(network: Network, names: Names, plan: Plan) -> Iterator[PlanWarning]:

@@ -11,6 +11,7 @@ from tests.unit.workflows.rehearsal.generated_sites import Site, harmful_steps, 
 
 QUERIER = "ip igmp snooping vlan {vlan} querier address 10.0.0.{host}\nip igmp snooping vlan {vlan} querier"
 BRIDGE_QUERIER = " bridge-mcquerier 1\n bridge-mcqifaddr 1"
+BRIDGE_AS_ROUTER = f"{BRIDGE_QUERIER}\n bridge-mcrouter 2"
 ON_ASH = dict.fromkeys(("n1", "n2", "n3"), "ash")
 WITHOUT_QUERIER = Site(
     nodes=ON_ASH, transport="udp", switch_lines={"ash": "ip igmp snooping vlan 20 mrouter interface Gi1/0/1"}
@@ -43,7 +44,8 @@ def find_order(parser):
         (with_querier("fir"), Health.HEALTHY),
         (with_querier("fir", vlan=30), Health.BROKEN),
         (replace(WITHOUT_QUERIER, transport="udpu"), Health.HEALTHY),
-        (replace(WITHOUT_QUERIER, bridge=True, bridge_lines={"n1": BRIDGE_QUERIER}), Health.HEALTHY),
+        (replace(WITHOUT_QUERIER, bridge=True, bridge_lines={"n1": BRIDGE_QUERIER}), Health.BROKEN),
+        (replace(WITHOUT_QUERIER, bridge=True, bridge_lines={"n1": BRIDGE_AS_ROUTER}), Health.HEALTHY),
         (with_rule(with_querier("fir"), "-A OUTPUT -p igmp -j DROP"), Health.BROKEN),
         (with_rule(with_querier("fir"), "-A INPUT -p igmp ! -s 10.0.0.200 -j DROP"), Health.HEALTHY),
     ],

@@ -232,6 +232,8 @@ def trace_unanswered_queries(case: TracedDatagram, querier: str, group: str = ""
     named = case.named(querier)
     if why := trace_no_reports(case):
         yield why
+    elif stack is None and (martian := _trace_own_source(case, querier)):
+        yield martian
     elif stack is None:
         if querier and (elsewhere := explain_reverse_path_drop(case, querier)):
             yield root_cause(f"{receiver} drops the queries from {named} because {elsewhere}")
@@ -254,6 +256,21 @@ def trace_unanswered_queries(case: TracedDatagram, querier: str, group: str = ""
         yield ignored
     elif delay := trace_answer_delay(case):
         yield root_cause(f"{delay}, so they arrive too late") if group else delay
+
+
+def _trace_own_source(case: TracedDatagram, querier: str) -> Evidence:
+    """Explain that the receiver drops queries from its own address, as the host of a querying bridge does.
+
+    Return an empty string if the queries have another source, or if the receiver itself sends them.
+    """
+    host = case.scene.hosts[case.receiver]
+    if querier != str(host.address) or Dialect.IGMP in host.querier:
+        return ""
+    return root_cause(
+        f"{case.receiver} drops the queries as martian packets because their source is its own address, "
+        f"{querier}; a Linux bridge with mcast_query_use_ifaddr 1 needs mcast_router 2 to keep forwarding "
+        "multicast to its own host"
+    )
 
 
 def trace_answer_delay(case: TracedDatagram) -> Evidence:

@@ -314,6 +314,11 @@ class NetworkState:
                     found[str(address)] = host.name
             for querier in host.querier.values():
                 found.setdefault(str(querier.config.address), host.name)
+        # A bridge may send its queries from the address of its host. The queries are still the bridge's.
+        for host in self.plan.hosts:
+            bridge = self.switches.get(host.switch)
+            if bridge is not None and not host.querier and bridge.queries_from(host.address):
+                found[str(host.address)] = bridge.name
         return found
 
     # --- effects of the timeline ----------------------------------------------------------------------------

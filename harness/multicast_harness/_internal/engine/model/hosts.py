@@ -266,7 +266,10 @@ class Host:
         if found is None:
             return
         dialect, read = found
-        if (only := self._only) is not None and not (self.is_guarded or self.records_queries):
+        # Linux drops an IPv4 packet from one of its own addresses as a martian (fib_validate_source). The
+        # host of a bridge therefore never answers the queries that the bridge sends from that address.
+        is_martian = self._is_genuine and read.source == self.plan.address
+        if (only := self._only) is not None and not (self.is_guarded or self.records_queries or is_martian):
             due_s = only.receive_repeated_query(read, self._agenda.now)
             if due_s is not None:
                 self._wake_at(due_s)
@@ -276,7 +279,8 @@ class Host:
         querier = self._queriers.get(dialect)
         if querier is not None and not querier.receive_confirmation(read, port):
             self._carry_out_querier(dialect, querier.receive(port, frame, self._agenda.now))
-        self._receive_control(dialect, frame, read)
+        if not is_martian:
+            self._receive_control(dialect, frame, read)
 
     def heeds(self, frame: bytes) -> bool:
         """Return whether a repeated membership report can affect this host, for example by suppressing the

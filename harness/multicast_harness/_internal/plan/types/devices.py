@@ -142,6 +142,12 @@ class PlanSwitch:
         behaviour = self.behaviour.get(Dialect.of(group))
         return behaviour is not None and behaviour.snooping
 
+    def queries_from(self, address: Address) -> bool:
+        """Return whether the device initially has an IGMP querier with the given source address."""
+        behaviour = self.behaviour.get(Dialect.IGMP)
+        querier = None if behaviour is None else behaviour.querier
+        return querier is not None and querier.address == address
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class FirewallCommand:

@@ -30,6 +30,7 @@ class Kind(StrEnum):
     QUERIER_MAX_RESPONSE = "querier max response"
     NEWEST_VERSION = "newest version read"
     ROUTER_PORT = "router port"
+    HOST_ROUTER_PORT = "host router port"
     STATIC_GROUP = "static group"
     UNREGISTERED_FLOODED = "unregistered flooded"
     UNREGISTERED_RESTRICTED = "unregistered restricted"

@@ -267,6 +267,22 @@ def _all_settings(network: Network, name: str, switch: Switch) -> Settings:
     for link in network.links if isinstance(network.links, tuple) else ():
         if isinstance(link, Link):
             found |= dict(_of_link(link, own))
+    return _with_host_router_ports(found, network)
+
+
+def _with_host_router_ports(settings: Settings, network: Network) -> Settings:
+    """Distinguish a bridge's own host among its router ports, because the host has no bridge port.
+
+    The host is the node from whose address the bridge sends its queries.
+    """
+    found: Settings = {}
+    for setting, value in settings.items():
+        node = network.nodes.get(setting.port) if setting.key == "router_ports" else None
+        source = settings.get(Setting(key="querier.address", vlan=setting.vlan))
+        if node is not None and node.address is not None and str(node.address).partition("/")[0] == source:
+            found[Setting(key="host_router_port", vlan=setting.vlan)] = value
+        else:
+            found[setting] = value
     return found
 
 

@@ -52,6 +52,7 @@ def switch_changes(network: Network, plan: Plan) -> Iterator[CandidateChange]:
     """Yield the candidate changes for switches, router queriers, trunks and MTUs."""
     return chain(
         _resets_to_defaults(network),
+        _hosts_of_queriers(network, plan),
         _switches(network, plan),
         _queriers(network, plan),
         _shorter_query_intervals(network, plan),
@@ -60,6 +61,24 @@ def switch_changes(network: Network, plan: Plan) -> Iterator[CandidateChange]:
         _routers(network),
         _vxlans(network),
     )
+
+
+def _hosts_of_queriers(network: Network, plan: Plan) -> Iterator[CandidateChange]:
+    """Propose a router port for a host that drops its bridge's queries because they come from its address."""
+    for section, entries in (("switches", network.switches), ("bridges", network.bridges)):
+        for name, written in entries.items():
+            for host in plan.hosts:
+                if host.name not in network.nodes or host.name in (written.router_ports or ()):
+                    continue
+                bridge = plan.switch(host.switch)
+                if bridge.chassis != name or not bridge.queries_from(host.address):
+                    continue
+                ports = ", ".join((*(written.router_ports or ()), host.name))
+                yield CandidateChange(
+                    text=f"forward all groups on {name} to its own host, {host.name}",
+                    risk=Risk.NONE,
+                    changes=((("network", section, name, "router_ports"), f"[{ports}]"),),
+                )
 
 
 def _switches(network: Network, plan: Plan) -> Iterator[CandidateChange]:

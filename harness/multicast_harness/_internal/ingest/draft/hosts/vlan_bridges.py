@@ -187,7 +187,7 @@ def _with_tags(node: DraftNode, path: HostPath, bridge: Bridge, untagged_vlan_id
     if snoops_per_vlan(bridge):
         kernel_defaults = replace(bridge, querier=State.DEFAULT_DISABLED, settings={}, port_options={})
         settings = _multicast_settings(node, path, kernel_defaults, uplink.name)
-        vlans |= _per_vlan_settings(path, bridge)
+        vlans |= _per_vlan_settings(node, path, bridge)
     else:
         settings = _multicast_settings(node, path, bridge, uplink.name)
     is_filtered = bridge.vlan_aware or uplink.allowed != "all" or uplink.native != DEFAULT_VLAN
@@ -230,7 +230,7 @@ def _multicast_settings(node: DraftNode, path: HostPath, bridge: Bridge, uplink:
 
     In per-port settings, the node's name represents the bridge's own interface.
     """
-    found = _settings(bridge, bridge.address.partition("/")[0] if path.way.address else node.address)
+    found = _settings(bridge, _query_source(node, path, bridge))
     if bridge.snooping.is_on is False:
         found = {"profile": found["profile"], "snooping": False}
     elif bridge.kind != OVS:
@@ -243,7 +243,19 @@ def _multicast_settings(node: DraftNode, path: HostPath, bridge: Bridge, uplink:
     return found | ({"mtu": node.mtu} if node.mtu is not None else {})
 
 
-def _per_vlan_settings(path: HostPath, bridge: Bridge) -> _Entry:
+def _query_source(node: DraftNode, path: HostPath, bridge: Bridge) -> str:
+    """Return the source address of a bridge's untagged queries if ``mcast_query_use_ifaddr`` is set.
+
+    The kernel uses the bridge's first address, or else another address of the host. The host drops these
+    queries in either case. A modelled node has only one address, which therefore stands for all of them.
+    """
+    is_on_vlan_interface = bridge.name in path.layers and path.tags(path.above(bridge.name))
+    if path.way.address and is_on_vlan_interface:
+        return bridge.address.partition("/")[0] or node.address
+    return node.address
+
+
+def _per_vlan_settings(node: DraftNode, path: HostPath, bridge: Bridge) -> _Entry:
     """Return a host bridge's per-VLAN multicast settings, as configured with ``bridge vlan global set``."""
     found: _Entry = {}
     if bridge.snooping.is_on is False or not path.lines(bridge.name, "vlan global"):
@@ -252,7 +264,10 @@ def _per_vlan_settings(path: HostPath, bridge: Bridge) -> _Entry:
     for number in {*snooping, *querier}:
         own = querier.get(number, Feature())
         renamed = {VLAN_QUERIER_KEYS.get(key, ""): value for key, value in own.settings.items()}
-        settings = _settings(Bridge(name=bridge.name, querier=own.state, settings=renamed), "")
+        # The kernel has one mcast_query_use_ifaddr for all VLANs. Only the node's VLAN has a known address.
+        renamed["query_use_ifaddr"] = bool(bridge.settings.get("query_use_ifaddr"))
+        source = node.address if number == node.vlan else ""
+        settings = _settings(Bridge(name=bridge.name, querier=own.state, settings=renamed), source)
         del settings["profile"]
         is_off = snooping.get(number, Feature()).state is State.DISABLED
         found[str(number)] = {"snooping": False} if is_off else settings

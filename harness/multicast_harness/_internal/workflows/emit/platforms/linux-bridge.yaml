@@ -35,17 +35,22 @@ changes:
     verified: true
   querier on:
     lines: |
+      ip link set dev {bridge} type bridge mcast_router 2
       ip link set dev {bridge} type bridge mcast_query_use_ifaddr 1
       ip link set dev {bridge} type bridge mcast_querier 1
     undo: |
       ip link set dev {bridge} type bridge mcast_querier 0
       ip link set dev {bridge} type bridge mcast_query_use_ifaddr 0
+      ip link set dev {bridge} type bridge mcast_router 1
     keep: |
+      post-up echo 2 > /sys/class/net/$IFACE/bridge/multicast_router
       post-up echo 1 > /sys/class/net/$IFACE/bridge/multicast_query_use_ifaddr
       post-up echo 1 > /sys/class/net/$IFACE/bridge/multicast_querier
     proof: ip -d link show {bridge}
     shows: mcast_querier 1
-    watch: if the bridge has no IPv4 address, it sends queries from 0.0.0.0
+    watch: >-
+      the host does not answer queries from its own address, so it needs mcast_router 2 to keep receiving
+      its groups; a bridge without an IPv4 address uses another address of the host
     source: measured
     verified: true
   querier off:
@@ -57,12 +62,20 @@ changes:
     source: measured
     verified: true
   querier address:
-    lines: ip link set dev {bridge} type bridge mcast_query_use_ifaddr 1
-    undo: ip link set dev {bridge} type bridge mcast_query_use_ifaddr 0
-    keep: post-up echo 1 > /sys/class/net/$IFACE/bridge/multicast_query_use_ifaddr
+    lines: |
+      ip link set dev {bridge} type bridge mcast_router 2
+      ip link set dev {bridge} type bridge mcast_query_use_ifaddr 1
+    undo: |
+      ip link set dev {bridge} type bridge mcast_query_use_ifaddr 0
+      ip link set dev {bridge} type bridge mcast_router 1
+    keep: |
+      post-up echo 2 > /sys/class/net/$IFACE/bridge/multicast_router
+      post-up echo 1 > /sys/class/net/$IFACE/bridge/multicast_query_use_ifaddr
     proof: ip -d link show {bridge}
     shows: mcast_query_use_ifaddr 1
-    watch: queries are sent from the bridge's IPv4 address, so the bridge must have an address
+    watch: >-
+      queries are sent from the bridge's IPv4 address; the host does not answer them, so it needs
+      mcast_router 2 to keep receiving its groups
     source: measured
     verified: true
   querier version:
@@ -98,6 +111,15 @@ changes:
     undo: bridge link set dev {port} mcast_router 1
     proof: bridge mdb show dev {bridge}
     shows: "router ports on {bridge}: {port}"
+    source: measured
+    verified: true
+  host router port:
+    lines: ip link set dev {bridge} type bridge mcast_router 2
+    undo: ip link set dev {bridge} type bridge mcast_router 1
+    keep: post-up echo 2 > /sys/class/net/$IFACE/bridge/multicast_router
+    proof: ip -d link show {bridge}
+    shows: mcast_router 2
+    watch: the host's IP stack then receives every group, and discards those that it has not joined
     source: measured
     verified: true
   static group:

@@ -60,7 +60,7 @@ _NO_ARP = re.compile(r"ARP ?= ?(?:no|false|off|0)$|(?:post-|pre-)?up ip link set
 _STARTS = re.compile(r"\s*(?:auto|allow-\S+)\s")
 _OF_GUESTS = frozenset({"software", "snooping", "filters_vlans", "bridge_mtu"})
 """The settings that every bridge has. They cannot harm the guests of a bridge that is new."""
-_SIMULATED = frozenset({"snooping", "querier", "query_use_ifaddr", "vlan_snooping"})
+_SIMULATED = frozenset({"snooping", "querier", "query_use_ifaddr", "router", "vlan_snooping"})
 _TREE_SETTINGS = ("stp", "rstp")
 
 

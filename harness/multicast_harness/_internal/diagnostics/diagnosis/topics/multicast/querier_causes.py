@@ -109,8 +109,8 @@ QUERIER_ZERO_SOURCE = define(
             "from 0.0.0.0 (RFC 4541)"
         ),
         remedy=(
-            "give the querier an IP address in the VLAN (on Linux, set mcast_query_use_ifaddr to 1 and "
-            "assign an address to the bridge)"
+            "give the querier an IP address in the VLAN (on Linux, assign an address to the bridge, set "
+            "mcast_query_use_ifaddr to 1, and set mcast_router to 2 so that the host keeps its own groups)"
         ),
         catalogue="linux-bridge/querier-behind-switch",
         multicast_only=True,
