@@ -1,9 +1,10 @@
 """The switches, the steps and the waiting times in the scenario of a rehearsal."""
 
+import re
 from dataclasses import replace
 
 import pytest
-from multicast_harness import rehearse
+from multicast_harness import check_change, rehearse
 from multicast_harness._internal.workflows.replica.site_replica import plan_of
 
 from tests.unit.workflows.rehearsal.generated_sites import Site, Uplink
@@ -113,3 +114,16 @@ def test_first_firewall_rules_may_drop_other_connections(tmp_path, old_rule, sta
     result = predict(tmp_path, with_rule(Site(), old_rule), with_rule(Site(), "\n".join(rules)))
 
     assert result.status == status
+
+
+@pytest.mark.parametrize(("vlan_name", "health"), [("cluster", "broken"), ("blue", "unknown")])
+def test_dropped_queries_do_not_pass_if_no_port_names_a_node(tmp_path, vlan_name, health):
+    site = with_rule(with_querier("fir"), "-A INPUT -p igmp -j DROP").write(tmp_path)
+    for path in site.glob("*.cfg"):
+        text = re.sub(r" description n\d.*\n", "", path.read_text(encoding="utf-8"))
+        path.write_text(text.replace("\nvlan 20\n", f"\nvlan 20\n name {vlan_name}\n"), encoding="utf-8")
+
+    result = rehearse(site, step=["restart corosync on n1"], lab=False)
+
+    assert result.runbook.trial.final_needs["link0"].health == health
+    assert check_change(site, site, require_healthy=True).status != "passed"

@@ -19,6 +19,7 @@ from multicast_harness._internal.workflows.rehearsal.host_coverage import (
     runs_ignored_tree,
     unsupported_interfaces,
 )
+from multicast_harness._internal.workflows.rehearsal.network import uses_multicast
 from multicast_harness._internal.workflows.rehearsal.switch_coverage import Place, path_lines, traffic_lines
 from multicast_harness._internal.workflows.rollout.cluster_check import change_effect
 from multicast_harness._internal.workflows.rollout.cluster_versions import has_redundant_ring
@@ -154,13 +155,16 @@ def unrelated_hosts(transitions: Sequence[Transition], states: Sequence[SiteStat
 
 
 def guessed_ports(transitions: Sequence[Transition], source: str) -> Iterator[Unverified]:
-    """Yield a finding if a step changes a switch, although it is unknown which nodes that affects."""
+    """Yield a finding if the effect of a step depends on the nodes' ports, and these are guessed."""
     for transition in transitions:
         before, after = transition.before, transition.after
         names = [
             name for name in transition.step.devices(Action.SWITCH) if switch_differs(before, after, name)
         ]
         names += (name for name in transition.step.devices(Action.POWER_OFF) if name in before.switches)
+        # With several switches, the ports also determine the path of the queries and reports.
+        if uses_multicast(after) and len(after.switches) > 1:
+            names.append("multicast")
         cards = [
             f"{card.host} {card.name}"
             for card, port in (before.switching.port_of | after.switching.port_of).items()

@@ -117,8 +117,13 @@ class Wiring:
             if choice.is_guess or choice.vlan in taken:
                 return
             vlan = choice.vlan or DEFAULT_VLAN
-        # A switch that declares the VLAN is preferred to one that may have learned it.
-        for switch in sorted(self._switches.values(), key=lambda switch: vlan not in switch.device.vlans):
+
+        def unlikeliness(switch: Switch) -> tuple[int, bool]:
+            # Among equals, a switch that declares the VLAN is preferred to one that may have learned it.
+            access_ports = sum(port.mode == "access" and port.vlan == vlan for port in switch.ports.values())
+            return -access_ports, vlan not in switch.device.vlans
+
+        for switch in sorted(self._switches.values(), key=unlikeliness):
             if switch.has_vlan(vlan):
                 self._places[subnet] = switch.name, vlan
                 self._tentative.add(subnet)

@@ -19,6 +19,7 @@ from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.engine.runner.predict import Prediction, predict
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.ingest.draft.site_network.hosts import OwnAddress
+from multicast_harness._internal.ingest.draft.site_network.wiring import STAND_IN
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.devices import FirewallCommand
@@ -125,7 +126,17 @@ class Multicast:
             health = Health.BROKEN if cause.is_certain else Health.UNKNOWN
             reason = f"{_describe_loss(pair, loss)}, because {cause.reason}"
             return Outcome(health, reason, place=cause.place), loss.at_s
-        return Outcome(), 0.0
+        return self._doubt_about_ports(receiver, result.members[receiver]), 0.0
+
+    def _doubt_about_ports(self, node: str, own: OwnAddress) -> Outcome:
+        """Return an unknown outcome if a node is on the stand-in switch, although the input has switches."""
+        state = self._state
+        for path in state.hosts[node].exits[own.interface]:
+            ports = [port for _, port in state.switching.carriers(node, path.uplink)]
+            if state.switches and any(port.switch == STAND_IN for port in ports):
+                reason = f"the switch port of {node} is unknown; describe the ports, or add a neighbour table"
+                return Outcome(Health.UNKNOWN, reason)
+        return Outcome()
 
     def _result(self, connection: Connection) -> _SubnetResult | None:
         """Return the result for the receiver's subnet, or None if the receiver lacks its address."""

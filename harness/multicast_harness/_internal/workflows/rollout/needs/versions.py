@@ -220,6 +220,9 @@ class _Resolver:
                 for was, now in renamed_cards(FrameTracer(before.device), hosts[name].tracer).items():
                     if Card(name, was) in wiring.cables:
                         wiring.cables.setdefault(Card(name, now), wiring.cables[Card(name, was)])
+        # Other clusters work behind a stand-in switch as they do behind the real one, and may have a mesh.
+        if config.transport.needs_multicast:
+            _guess_cluster_vlan(wiring, config, hosts)
         wiring.connect(list(hosts.values()), self._labels)
         # A stand-in with a known port shows the VLAN of a subnet, and a host with files shows its prefix
         # length.
@@ -378,6 +381,20 @@ class _Resolver:
             yield from guessed_links(state.setting.links, source)
         yield from self._firewalls(self._sites[1], list(state.hosts)).unassigned
         yield from state.ceph.assumptions if state.ceph else ()
+
+
+def _guess_cluster_vlan(wiring: Wiring, config: ClusterConfig, hosts: Mapping[str, Host]) -> None:
+    """Place the subnet of the first link on one of the site's switches, in case no port names a node."""
+    for node in cluster_nodes(config):
+        address = next(iter(link_addresses(config, node).values()), None)
+        if address is None:
+            continue
+        if node not in hosts:
+            wiring.guess_cluster_vlan(ip_interface((address, _USUAL_PREFIX[address.version])), 0)
+        elif own := hosts[node].find(address):
+            tags = [path.tags[0] for path in hosts[node].exits[own.interface] if path.tags]
+            wiring.guess_cluster_vlan(own.value, tags[0] if tags else 0)
+        return
 
 
 def _with_old_names(
