@@ -304,6 +304,10 @@ def _not_renewed(
     if shared := _pruned_for_another_querier(case, switch):
         yield from shared
         return
+    resumed = [query for query in case.queries(switch) if query.at_s > line.at_s]
+    if resumed and case.scene.configure_count and (lost := _lost_exchange(case, switch, resumed[-1].source)):
+        yield from lost  # the original cause of the expiry may belong to an earlier configuration
+        return
     renewed_s = line.at_s - interval_s
     since_s = max(renewed_s, 0.0)  # events before the scenario began have timestamp 0
     queries = [query for query in case.queries(switch) if since_s < query.at_s < line.at_s]
