@@ -72,7 +72,8 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
         if not path.exists():
             raise ArgumentError(parameter, f"{path} does not exist")
     check_fencing(fencing)
-    options = replace(need_options(flows, ignore_needs, require_healthy=True), checks_order=False)
+    options = need_options(flows, ignore_needs, require_healthy=True)
+    options = replace(options, checks_order=False, tolerates_restarts=True)
     intended = tuple(map(IntendedLoss.parse, as_strings(accept_loss)))
     acceptances = [parse_acceptance(text, before, after, ()) for text in as_strings(accept)]
     lines = read_steps(None if steps is None else Path(steps), as_strings(step))

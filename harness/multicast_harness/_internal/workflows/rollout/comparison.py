@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from contextlib import closing
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from multicast_harness._internal.analysis.verdicts.model import FencingState, NodeFencing
 from multicast_harness._internal.assumptions import Assumption
@@ -48,7 +48,8 @@ class Difference:
     """The difference in multicast delivery during one simulated hour, before and after a change.
 
     Sender-receiver pairs that an earlier simulation has already reported are omitted. ``brief`` contains
-    the new losses after a switch restart that are too short to count as regressions.
+    the new losses after a switch restart that are too short to count as regressions. ``tolerated`` contains
+    the longer losses that end by themselves, if the network tolerates restarts.
     """
 
     today: DeliveryResult
@@ -56,6 +57,7 @@ class Difference:
     worse: dict[Pair, Loss]
     better: dict[Pair, Loss]
     brief: dict[Pair, Loss]
+    tolerated: dict[Pair, Loss] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -163,7 +165,8 @@ class Comparison:
         if model.settings == self.network.planned.settings:
             return False
         (result,) = _simulate([(model, failed.planned.restarted)], campaign)
-        return not _regressions(self.network, failed.today, result, model)
+        regressions = _regressions(self.network, failed.today, result, model)
+        return all(_is_tolerated(self.network, result, loss) for loss in regressions.values())
 
 
 def compare(
@@ -251,11 +254,12 @@ def _difference(
     campaign: Batch,
 ) -> Difference:
     model = network.planned
-    worse = {
-        pair: replace(loss, why=loss.why or model.outage)
-        for pair, loss in _regressions(network, today, planned, model).items()
-        if not any(pair in difference.worse for difference in earlier)
-    }
+    worse, tolerated = {}, {}
+    for pair, loss in _regressions(network, today, planned, model).items():
+        if _is_tolerated(network, planned, loss):
+            tolerated[pair] = loss
+        elif not any(pair in difference.worse for difference in earlier):
+            worse[pair] = replace(loss, why=loss.why or model.outage)
     if any(not loss.why for loss in worse.values()):
         why = campaign.answer(explain_first_losses, _plan(model, planned.restarted))
         worse = {pair: replace(loss, why=loss.why or why.get(pair, "")) for pair, loss in worse.items()}
@@ -271,7 +275,13 @@ def _difference(
         for pair, loss in planned.losses.items()
         if pair not in today.losses and pair not in worse and _is_brief(planned, loss)
     }
-    return Difference(today=today, planned=planned, worse=worse, better=better, brief=brief)
+    return Difference(
+        today=today, planned=planned, worse=worse, better=better, brief=brief, tolerated=tolerated
+    )
+
+
+def _is_tolerated(network: Network, result: DeliveryResult, loss: Loss) -> bool:
+    return network.tolerates_restarts and bool(result.restarted) and loss.ends_after_restart
 
 
 def _is_brief(result: DeliveryResult, loss: Loss) -> bool:

@@ -168,6 +168,7 @@ class ChangeCheck:
                 simulation,
                 evaluates_connectivity=self._is_decisive(network),
                 simulates_transition=self._options.checks_order,
+                tolerates_restarts=self._options.tolerates_restarts,
             )
             for network in networks
             for simulation in network.simulations(

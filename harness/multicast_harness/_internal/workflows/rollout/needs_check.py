@@ -38,6 +38,7 @@ class NeedOptions:
     With ``require_healthy``, the result also depends on the parts of the site that do not change.
     Without ``checks_order``, the caller checks the order of the steps, and the loss while they are applied.
     Without ``simulates_networks``, the caller also finds the lasting loss of multicast.
+    With ``tolerates_restarts``, a temporary loss after a hypothetical switch restart is only noted.
     """
 
     flows: Sequence[NamedFlow] = ()
@@ -45,6 +46,7 @@ class NeedOptions:
     require_healthy: bool = False
     checks_order: bool = True
     simulates_networks: bool = True
+    tolerates_restarts: bool = False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -14,7 +14,7 @@ from multicast_harness._internal.scenario.source.duration import text as seconds
 from multicast_harness._internal.site.vlan_ranges import format_vlans
 from multicast_harness._internal.workflows.rollout.blame import Culprit
 from multicast_harness._internal.workflows.rollout.comparison import Comparison, Difference
-from multicast_harness._internal.workflows.rollout.delivery_check import Loss, Pair
+from multicast_harness._internal.workflows.rollout.delivery_check import RESTART_S, Loss, Pair
 from multicast_harness._internal.workflows.rollout.formatting import format_transition
 from multicast_harness._internal.workflows.rollout.gate import Result
 from multicast_harness._internal.workflows.rollout.line_diff import Unverified
@@ -259,7 +259,9 @@ class ChangeReport:
         if verdict := self._need_verdict():
             return verdict
         if self.worse:
-            return f"FAILED: more traffic is lost after the change: {_pairs(self.worse)}"
+            return (
+                f"FAILED: more traffic is lost after the change: {_pairs(self.worse)}{self._restart_clause}"
+            )
         if self._cluster_problems:
             return f"FAILED: {self._cluster_problems[0]}"
         for found in self.result.comparisons:
@@ -274,10 +276,35 @@ class ChangeReport:
 
     @property
     def condition(self) -> str:
-        """The clause that restricts a pass on an unknown switch, or an empty string."""
+        """The clauses that restrict a pass, for an unknown switch or a tolerated loss. May be empty."""
+        clauses = ""
         if any(found.needs_flooding for found in self.result.comparisons):
-            return "; this assumes that the switch, which is not in the input, does not snoop"
-        return ""
+            clauses += "; this assumes that the switch, which is not in the input, does not snoop"
+        for switch, outage_s in self._tolerated_outages().items():
+            clauses += (
+                f"; however, a later restart of {switch} would interrupt traffic for about {outage_s:.0f} s, "
+                "which is longer than today"
+            )
+        return clauses
+
+    def _tolerated_outages(self) -> dict[str, float]:
+        """Return the longest tolerated outage after the restart of each switch."""
+        longest_s: dict[str, float] = {}
+        for comparison in self.result.comparisons:
+            for difference in comparison.differences:
+                switch = difference.planned.restarted
+                for loss in difference.tolerated.values():
+                    longest_s[switch] = max(longest_s.get(switch, 0.0), loss.last_at_s - RESTART_S)
+        return longest_s
+
+    @property
+    def _restart_clause(self) -> str:
+        """The clause that names the restarted switch, if every regression requires a restart."""
+        restarted = []
+        for comparison in self.result.comparisons:
+            if not self._is_tolerated(comparison):
+                restarted += [found.planned.restarted for found in comparison.differences if found.worse]
+        return f", after a restart of {restarted[0]}" if all(restarted) else ""
 
     def _unverified_verdict(self) -> str:
         if self.unverified:
@@ -419,7 +446,8 @@ def _comparison_lines(comparison: Comparison) -> Iterator[str]:
         yield f"{sampled} hosts represent all {network.sample.host_count}"
     same = []
     for difference in comparison.differences:
-        if difference.planned.restarted and not (difference.worse or difference.better or difference.brief):
+        differs = difference.worse or difference.better or difference.brief or difference.tolerated
+        if difference.planned.restarted and not differs:
             same.append(difference.planned.restarted)
         else:
             yield from _difference_lines(difference)
@@ -483,5 +511,8 @@ def _comparison_data(comparison: Comparison) -> dict[str, object]:
         "responsible": [asdict(line) for line in comparison.responsible],
         "worse": [loss for difference in differences for loss in losses(difference, difference.worse)],
         "brief": [loss for difference in differences for loss in losses(difference, difference.brief)],
+        "tolerated": [
+            loss for difference in differences for loss in losses(difference, difference.tolerated)
+        ],
         "better": [loss for difference in differences for loss in losses(difference, difference.better)],
     }
