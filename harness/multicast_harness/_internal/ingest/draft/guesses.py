@@ -124,6 +124,8 @@ def _unused_files(site: DraftProgress) -> Iterator[Assumption]:
         ledger = configuration.ledger
         if is_host(configuration) and id(configuration) not in used:
             reason = "the file is ignored because none of its interfaces could be matched to a node"
+            if any(host is configuration for host in site.querier_hosts):
+                reason = "only the bridge that runs a querier is used, because the host is not a node"
             yield AssumptionCode.HOST_UNMATCHED.assumption(file=ledger.source, reason=reason)
         elif not (configuration.platform.profile or is_host(configuration) or configuration.device.cluster):
             lines = (

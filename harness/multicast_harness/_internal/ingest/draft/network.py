@@ -76,6 +76,7 @@ from multicast_harness._internal.ingest.draft.nodes import (
 from multicast_harness._internal.ingest.draft.other_networks import OtherNetworks
 from multicast_harness._internal.ingest.draft.packet_sizes import with_infiniband_limit, with_largest_packets
 from multicast_harness._internal.ingest.draft.progress import DraftProgress, named_switches
+from multicast_harness._internal.ingest.draft.querier_hosts import find_querier_bridges
 from multicast_harness._internal.ingest.draft.quorum_server import place_server
 from multicast_harness._internal.ingest.draft.reimport.earlier_cabling import carried_over, node_cables
 from multicast_harness._internal.ingest.draft.switches.assumptions import switch_assumptions
@@ -296,11 +297,19 @@ class _Placement:
         uses = [(end, node.name) for node in (*self._nodes, *hosts) for end in node.ends]
         uses += [use for link in joined for use in zip(link.ends, link.between[::-1], strict=True)]
         uses += [(end, "") for end in ports]
+        queriers = self._querier_bridges([end for end, _ in uses])
+        uses += [(end, bridge.node.name) for _, bridge in queriers for end in bridge.ends]
         for (switch, port), peer in uses:
             if port and switch in peers:
                 peers[switch].setdefault(index.group(switch, port).name, peer)
         matched = tuple(match_unknown_lags(index, (*self._nodes, *self.others.interfaces), joined))
         forward = _forward_rules(self._nodes, self._evidence.rules)
+        siblings = [
+            bridge.with_firewall(forward.get(node.name, {}), has_node=False)
+            for node in self._nodes
+            if node.name in self._paths
+            for bridge in sibling_bridges(node, self._paths[node.name])
+        ]
         addresses, pairs = switch_addresses(self._devices, self._vlan, self.subnet), mlag_peers(self._cabling)
         return DraftProgress(
             files=tuple(self._found),
@@ -310,12 +319,8 @@ class _Placement:
             places=self._spots,
             uplinks=self._ways,
             bridges=dict(self._bridges(forward)),
-            siblings=[
-                bridge.with_firewall(forward.get(node.name, {}), has_node=False)
-                for node in self._nodes
-                if node.name in self._paths
-                for bridge in sibling_bridges(node, self._paths[node.name])
-            ],
+            siblings=[*siblings, *(bridge for _, bridge in queriers)],
+            querier_hosts=[host for host, _ in queriers],
             links=joined,
             peers=peers,
             matched_lags=matched,
@@ -331,6 +336,14 @@ class _Placement:
                 cluster_vlan=self._vlan,
             ),
         )
+
+    def _querier_bridges(self, taken: Collection[tuple[str, str]]) -> list[tuple[Configuration, HostBridge]]:
+        """Return the querying bridges of the hosts that are not nodes, unless their ports are ``taken``."""
+        of_nodes = {id(path.way.host) for path in self._paths.values()}
+        hosts = [found for found in self._found if is_host(found) and id(found) not in of_nodes]
+        if not hosts or not self._devices:
+            return []
+        return list(find_querier_bridges(hosts, self._cabling, self._vlan, taken))
 
     def remarks(self) -> Iterator[str]:
         """Yield the comments for the top of the scenario file."""

@@ -119,7 +119,9 @@ class DraftProgress(DraftSwitches):
     uplinks: Mapping[str, Uplink | None]
     bridges: Mapping[str, HostBridge]
     siblings: Sequence[HostBridge]
-    """The host bridges that share an uplink with a cluster node but do not carry the node's traffic."""
+    """The host bridges without a node: those that share a node's uplink, and the queriers on other hosts."""
+    querier_hosts: Sequence[Configuration] = ()
+    """The hosts that are not nodes, but whose bridge is included because it runs a querier."""
     links: Sequence[DraftLink]
     peers: Mapping[str, Mapping[str, str]]
     """The device that is connected to each port and LAG in the draft, keyed by switch name and then by port

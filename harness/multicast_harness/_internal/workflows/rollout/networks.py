@@ -313,6 +313,17 @@ class Networks:
         }
 
     @cached_property
+    def _querier_ports(self) -> set[tuple[str, str]]:
+        """The switch ports and LAGs that lead to the querying bridge of a host that is not a node."""
+        in_use, ports = self._inventory.in_use, set()
+        for draft, bridges in zip((self.today_cluster, self.planned_cluster), self._bridges, strict=True):
+            for bridge in bridges:
+                for switch, port in _uplinks(draft, bridge):
+                    if (found := in_use.get(switch, {}).get(port)) is not None:
+                        ports.add((switch, found.group.name))
+        return ports - self._node_ports.keys()
+
+    @cached_property
     def _planned_ports(self) -> dict[str, dict[str, Interface]]:
         return {name: interfaces(device) for name, device in self._planned.devices.items()}
 
@@ -340,6 +351,8 @@ class Networks:
         bridges: set[str] = set()
         for switch, old in self._inventory.endpoints.get(vlan, ()):
             if not self._grouping.forwards(switch, old.port.name, vlan):
+                continue
+            if (switch, old.group.name) in self._querier_ports:
                 continue
             port, node = old.port.name, self._node_ports.get((switch, old.port.name))
             new = self._planned_ports[switch].get(port)
