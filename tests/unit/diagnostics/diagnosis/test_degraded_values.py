@@ -212,7 +212,7 @@ def test_every_field_of_the_host_facts_is_read_outside_its_description():
                 names = {field.name for field in fields(kind)} - read_names
                 unread.update(f"{kind.__name__}.{name}" for name in names)
     labels = {"GroupUnroutable.error", "GroupUnroutable.operation", "NothingHeard.lasted_s"}
-    for_importer = {"Interface.port_options", "Interface.underlay"}
+    for_importer = {"Interface.is_ovs_bond", "Interface.port_options", "Interface.underlay"}
     assert unread == labels | for_importer
 
 

@@ -20,12 +20,12 @@ from multicast_harness._internal.analysis.explanation.configured_names import (
 from multicast_harness._internal.analysis.explanation.filters import explain_partition, filter_hop
 from multicast_harness._internal.analysis.explanation.firewalls import describe_programs, trace_linux_state
 from multicast_harness._internal.analysis.explanation.hosts import receiver_hop, sender_hop
-from multicast_harness._internal.analysis.explanation.linux_bridges import joining_hosts
 from multicast_harness._internal.analysis.explanation.model import Explanation, Hop, HopKind
 from multicast_harness._internal.analysis.explanation.network_state import (
     DirectedLink,
     NetworkState,
     format_end,
+    joining_hosts,
 )
 from multicast_harness._internal.analysis.explanation.path import own_links
 from multicast_harness._internal.analysis.explanation.port_faults import (

@@ -63,6 +63,7 @@ from multicast_harness._internal.plan.types.optional import optional
 from multicast_harness._internal.plan.types.overlays import PlanVxlan, carriers
 from multicast_harness._internal.plan.types.programs import PlanProgram
 from multicast_harness._internal.plan.types.routing import PlanRoute
+from multicast_harness._internal.plan.types.state_views import StateView
 from multicast_harness._internal.plan.types.streams import ROUNDING, Cast, PlanStream
 from multicast_harness._internal.plan.types.tools import PlanTool
 
@@ -208,9 +209,19 @@ class Plan:
         if not self.states:
             return self
         if steps not in self._views:
-            from multicast_harness._internal.plan.types.state_views import view_of_state  # noqa: PLC0415  that module imports this one
-
-            self._views[steps] = view_of_state(self, steps)
+            state, view = self.states[steps], StateView(self.states[: steps + 1], self.host)
+            self._views[steps] = replace(
+                self,
+                switches=view.switches,
+                hosts=view.hosts,
+                links=state.links,
+                live_ports=state.live_ports,
+                disconnections=state.disconnections,
+                impaired=view.impairments(self.impaired),
+                relayed=view.links(self.relayed),
+                actions=view.actions(self.actions),
+                states=(),
+            )
         return self._views[steps]
 
     def links_at(self, at_s: float) -> tuple[PlanLink, ...]:

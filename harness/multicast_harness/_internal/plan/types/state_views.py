@@ -2,41 +2,42 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.plan.types.actions import Action
-from multicast_harness._internal.plan.types.devices import End, ImpairedEnd, PlanSwitch
-from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.types.devices import End, ImpairedEnd, PlanHost, PlanSwitch
 from multicast_harness._internal.plan.types.network_states import NetworkState
 
 
-def view_of_state(plan: Plan, number: int) -> Plan:
-    """Return the result of ``Plan.network_after``."""
-    state = plan.states[number]
-    latest: dict[str, PlanSwitch] = {}
-    for earlier in plan.states[: number + 1]:
-        latest.update((switch.name, switch) for switch in earlier.changed_switches)
-    switches = tuple(latest[name] for name in state.switch_names)
-    hosts = tuple(
-        replace(plan.host(place.host), switch=place.switch, port=place.port, up=place.up)
-        for place in state.places
-    )
-    ends = _own_ends(state, switches)
-    devices = {"", *state.switch_names, *(host.name for host in hosts)}
-    actions = (_own_action(action, ends) for action in plan.actions if action.target in devices)
-    return replace(
-        plan,
-        switches=switches,
-        hosts=hosts,
-        links=state.links,
-        live_ports=state.live_ports,
-        disconnections=state.disconnections,
-        impaired=_own_impairments(plan.impaired, ends),
-        relayed=tuple((ends[a], ends[b]) for a, b in plan.relayed if a in ends and b in ends),
-        actions=tuple(actions),
-        states=(),
-    )
+class StateView:
+    """The switches and hosts of the last of some states, with the names that its link ends have there."""
+
+    def __init__(self, states: Sequence[NetworkState], host_named: Callable[[str], PlanHost]) -> None:
+        state = states[-1]
+        latest: dict[str, PlanSwitch] = {}
+        for earlier in states:
+            latest.update((switch.name, switch) for switch in earlier.changed_switches)
+        self.switches = tuple(latest[name] for name in state.switch_names)
+        self.hosts = tuple(
+            replace(host_named(place.host), switch=place.switch, port=place.port, up=place.up)
+            for place in state.places
+        )
+        self._ends = _own_ends(state, self.switches)
+        self._devices = {"", *state.switch_names, *(host.name for host in self.hosts)}
+
+    def actions(self, actions: Iterable[Action]) -> tuple[Action, ...]:
+        """Return the actions for the devices of the state."""
+        return tuple(_own_action(action, self._ends) for action in actions if action.target in self._devices)
+
+    def impairments(self, impaired: Iterable[ImpairedEnd]) -> tuple[ImpairedEnd, ...]:
+        """Return the impairments of the links that exist in the state."""
+        return _own_impairments(impaired, self._ends)
+
+    def links(self, pairs: Iterable[tuple[End, End]]) -> tuple[tuple[End, End], ...]:
+        """Return the links that exist in the state."""
+        ends = self._ends
+        return tuple((ends[a], ends[b]) for a, b in pairs if a in ends and b in ends)
 
 
 def _own_ends(state: NetworkState, switches: Iterable[PlanSwitch]) -> dict[End, End]:
