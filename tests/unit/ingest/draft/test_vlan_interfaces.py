@@ -5,6 +5,7 @@ from multicast_harness._internal.ingest.configs.base.line_coverage import LineSt
 from multicast_harness._internal.ingest.configs.read import read
 from multicast_harness._internal.ingest.draft.network import draft
 from multicast_harness._internal.ingest.draft.vlan import vlan_by_address
+from multicast_harness._internal.ingest.load import load_site
 
 NODES = {"n1": "10.40.0.11", "n2": "10.40.0.12"}
 OWN, OTHER = "10.40.0.1 255.255.255.0", "10.9.0.1 255.255.255.0"
@@ -116,3 +117,26 @@ def test_each_link_is_attached_to_the_ports_of_its_vlan(drafted, addressed):
         "sw1:GigabitEthernet1/0/1",
     )
     assert "assumed to be the cluster VLAN" not in scenario
+
+
+def test_port_of_the_card_with_the_cluster_address_determines_the_vlan(tmp_path):
+    lines = ["hostname sw1", "vlan 40", " name pve-mgmt", "vlan 41", " name pve-corosync"]
+    for number, (card, vlan) in enumerate((("eno1", 40), ("eno2", 41)), 1):
+        lines += [f"interface GigabitEthernet1/0/{number}", f" description n1 {card}"]
+        lines.append(f" switchport access vlan {vlan}")
+    files = {
+        "sw1.cfg": "\n".join([*lines, ""]),
+        "corosync.conf": "totem {\n}\nnodelist {\nnode {\nname: n1\nring0_addr: 10.41.0.1\n}\n}\n",
+        "n1/etc/network/interfaces": (
+            "auto eno1\niface eno1 inet static\n address 10.40.0.1/24\n"
+            "auto eno2\niface eno2 inet static\n address 10.41.0.1/24\n"
+        ),
+    }
+    for name, text in files.items():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(text, encoding="utf-8")
+    site = load_site([tmp_path])
+
+    drafted = draft(site.devices, site.cluster)
+
+    assert (drafted.vlan, drafted.is_vlan_guessed) == (41, False)

@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from ipaddress import IPv4Interface
 
 from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.attachment_points import attachment_points
+from multicast_harness._internal.ingest.draft.attachment_points import attachment_points, on_uplink
 from multicast_harness._internal.ingest.draft.hosts.uplinks import is_in_subnet, uplink
 from multicast_harness._internal.site.cabling import Cabling, most_certain
 from multicast_harness._internal.site.devices import Device, RoutedInterface
@@ -43,9 +43,9 @@ def choose_vlan(
     cluster's other links.
     """
     devices, of_ports = cabling.devices, set(_vlans_of_ports(cabling, nodes))
-    known = vlan_by_address(devices, hosts, nodes, of_ports) or _by_ports(
-        of_ports.difference(taken) or of_ports
-    )
+    known = vlan_by_address(devices, hosts, nodes, of_ports)
+    known = known or _by_ports(of_ports.difference(taken) or of_ports)
+    known = known or _by_ports(set(_vlans_of_uplinks(cabling, hosts, nodes)).difference(taken))
     if known is not None:
         return known
     declared = {vlan.number: vlan.name for device in devices.values() for vlan in device.vlans.values()}
@@ -156,6 +156,17 @@ def _by_ports(found: set[int | None]) -> VlanChoice | None:
         if number is None
         else VlanChoice(number, "the switch ports of the cluster nodes are in this VLAN")
     )
+
+
+def _vlans_of_uplinks(
+    cabling: Cabling, hosts: Sequence[Configuration], nodes: Mapping[str, str]
+) -> Iterator[int | None]:
+    """Yield the VLANs of the ports that may lead to the cards below the nodes' cluster addresses."""
+    for name, address in nodes.items():
+        way = uplink(hosts, "", address) if address else None
+        for place in on_uplink(most_certain(attachment_points(cabling, None, (name, address))), way):
+            if not place.is_down and cabling.index.port(*place.group).mode != "routed":
+                yield place.vlan
 
 
 def _vlans_of_ports(

@@ -115,7 +115,13 @@ class Observer:
 
     def results(self, predictions: Sequence[StepResult]) -> Iterator[StepResult]:
         """Yield the result of each slot, in order."""
-        return map(self._observe, predictions)
+        remaining = iter(predictions)
+        for predicted in remaining:
+            result = self._observe(predicted)
+            yield result
+            if result.fenced and self._scenario.fences:
+                # A node that has been reset stays off, so the rest of the run does not show the later steps.
+                yield from remaining
 
     def _working(self, slot: Slot) -> set[str]:
         """Return the nodes that work just before a step is checked. No node works during a split brain."""
@@ -168,10 +174,7 @@ class Observer:
             return replace(result, harm=str(Harm(harm, cause)), deadline_s=None)
         if has_hidden_split(transition.after):
             return replace(result, needs={**result.needs, QUORUM: predicted.needs[QUORUM]})
-        # A run shows one timing of the queries and reports, whereas the prediction covers the worst timing.
-        if uses_multicast(transition.after) and _has_broken_link(predicted):
-            return result
-        return replace(result, harm="")
+        return result if _prediction_stands(predicted) else replace(result, harm="")
 
     def _lasting_problem(
         self, slot: Slot, working: set[str], outside: Sequence[str], stalls: Mapping[str, Sequence[_Period]]
@@ -259,7 +262,9 @@ class Observer:
         if stalled := [
             node for node in self._still_stalled(slot, result.stalls) if node not in self._excused
         ]:
-            return f"messages to {join_names(stalled)} are still stalled after {slot.check_s - slot.at_s} s"
+            return (
+                f"messages to {join_names(stalled)} are stalled {slot.check_s - slot.at_s} s after the step"
+            )
         # A ring that loses multicast gives up after a number of token rotations. That takes minutes under
         # the light load of a rehearsal, but only seconds in a busy cluster.
         state = slot.transition.after
@@ -351,9 +356,15 @@ def _longest_s(periods: Mapping[str, Sequence[_Period]], nodes: Iterable[str]) -
     return longest_s
 
 
-def _has_broken_link(result: StepResult) -> bool:
-    link = result.needs.get("link0")
-    return link is not None and link.health is Health.BROKEN
+def _prediction_stands(predicted: StepResult) -> bool:
+    """Return whether a step may be as harmful as predicted, although a run has shown no harm."""
+    state = predicted.slot.transition.after
+    links = [need for name, need in predicted.needs.items() if name.startswith("link")]
+    if not any(link.health is Health.BROKEN for link in links):
+        return False
+    # A run shows one timing of the queries and reports, whereas the prediction covers the worst timing.
+    # In a lab, an MLAG peer that is off still forwards for the other peer, whose settings may be worse.
+    return uses_multicast(state) or not state.off.isdisjoint(state.setting.mlag_peers)
 
 
 def _verb(nodes: Sequence[str]) -> str:

@@ -63,7 +63,7 @@ class RehearsalScenario:
     """The scenario for a schedule. With ``fences``, the fencing software runs and resets the nodes."""
 
     def __init__(self, slots: Sequence[Slot], network: RehearsalNetwork, *, fences: bool) -> None:
-        self.slots, self._network, self._fences = slots, network, fences
+        self.slots, self._network, self.fences = slots, network, fences
         self.assessments = [Assessment(slot.transition.after) for slot in slots]
         states = [slot.transition.after for slot in slots]
         self._setting = states[0].setting
@@ -144,7 +144,7 @@ class RehearsalScenario:
         if policy := self._setting.policy:
             # A node that has been reset stays off, because the later steps would not suit its initial state.
             section["fencing"] = (
-                OneLine(policy=policy, tool="system", boot_time="24h") if self._fences else policy
+                OneLine(policy=policy, tool="system", boot_time="24h") if self.fences else policy
             )
         return section
 

@@ -179,6 +179,10 @@ def _is_resolved_names(entry: Assumption) -> bool:
 
 
 def _assumptions(request: Request, trial: Trial, why_derived: str) -> Iterator[Assumption]:
+    for loss in request.end_state.accepted_losses:
+        yield AssumptionCode.CHANGE_OUT_OF_SCOPE.assumption(
+            file=request.source, reason=f"accepted: {loss.reason}"
+        )
     yield from request.versions.assumptions
     slots, setting = trial.scenario.slots, request.versions.states[0].setting
     reasons = []

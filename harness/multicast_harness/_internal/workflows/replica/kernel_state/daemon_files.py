@@ -156,7 +156,7 @@ def _read_corosync(files: _Files, member: Member, major_version: int | None = No
     if is_old:
         files.note(
             member,
-            "the configuration is translated for corosync 3, without encryption and ring 1",
+            "the configuration is translated for corosync 3, without encryption or a second ring",
             effect="none",
         )
         defaults = _VERSION_2_DEFAULTS.items()
