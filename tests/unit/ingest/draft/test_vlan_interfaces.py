@@ -126,7 +126,10 @@ def test_port_of_the_card_with_the_cluster_address_determines_the_vlan(tmp_path)
         lines.append(f" switchport access vlan {vlan}")
     files = {
         "sw1.cfg": "\n".join([*lines, ""]),
-        "corosync.conf": "totem {\n}\nnodelist {\nnode {\nname: n1\nring0_addr: 10.41.0.1\n}\n}\n",
+        "corosync.conf": (
+            "totem {\nversion: 2\ncluster_name: c\n}\n"
+            "nodelist {\nnode {\nname: n1\nnodeid: 1\nring0_addr: 10.41.0.1\n}\n}\n"
+        ),
         "n1/etc/network/interfaces": (
             "auto eno1\niface eno1 inet static\n address 10.40.0.1/24\n"
             "auto eno2\niface eno2 inet static\n address 10.41.0.1/24\n"
