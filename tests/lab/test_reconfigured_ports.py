@@ -126,30 +126,31 @@ def test_multicast_cluster_follows_a_migration_from_an_access_port_to_an_lacp_tr
             "ip link add link bond0 name bond0.10 up type vlan id 10",
             "ip link set bond0.10 master vmbr0",
         ),
-        ports(80, "b", Po1={"vlans": [10, 20]}),
-        ports(90, "b", Po1={"mtu": 1500}),
-        ports(95, "b", Po1={"mtu": None}),
-        ports(100, "b", Po1={"acl_in": "X"}),
-        ports(115, "b", Po1={"acl_in": None}),
-        {"at": "130s", "configure": {"switches": {"a": {"querier": False}}}},
+        # n3 reports its groups again within 10 s of the query at 75 s.
+        ports(90, "b", Po1={"vlans": [10, 20]}),
+        ports(100, "b", Po1={"mtu": 1500}),
+        ports(105, "b", Po1={"mtu": None}),
+        ports(110, "b", Po1={"acl_in": "X"}),
+        ports(125, "b", Po1={"acl_in": None}),
+        {"at": "140s", "configure": {"switches": {"a": {"querier": False}}}},
     ]
     expect = [
         ring("whole", 9),
         ring("split", 24),
-        ring("whole", 99, since="79s", new_rings=0),
-        deliver("large", "all", 79, 89),
-        deliver("large", "none", 91, 94),
-        deliver("large", "all", 96, 99),
-        ring("split", 114),
-        ring("whole", 129),
-        deliver("large", "all", 130, 160),
-        deliver("large", "none", 430, 439),
+        ring("whole", 109, since="89s", new_rings=0),
+        deliver("large", "all", 89, 99),
+        deliver("large", "none", 101, 104),
+        deliver("large", "all", 106, 109),
+        ring("split", 124),
+        ring("whole", 139),
+        deliver("large", "all", 140, 170),
+        deliver("large", "none", 440, 449),
     ]
     traffic = {
         "ring": {"corosync": ["n1", "n2", "n3"], "transport": "udp", "tool": "system", "messages": "0.2/s"},
         "large": {"group": "239.1.1.2", "rate": "1/s", "size": 4000, "senders": "n1", "receivers": "n3"},
     }
-    check(tmp_path, network, 440, traffic=traffic, timeline=timeline, expect=expect)
+    check(tmp_path, network, 450, traffic=traffic, timeline=timeline, expect=expect)
 
 
 def test_port_channel_changes_lose_no_frame_in_an_unchanged_vlan(tmp_path):
