@@ -1,12 +1,14 @@
 """The switches, the steps and the waiting times in the scenario of a rehearsal."""
 
 import re
+import shutil
 from dataclasses import replace
 
 import pytest
 from multicast_harness import check_change, rehearse
 from multicast_harness._internal.workflows.replica.site_replica import plan_of
 
+from benchmarks.agreement.command_agreement_cases.files import LAYOUTS
 from tests.unit.workflows.rehearsal.generated_sites import Site, Uplink
 from tests.unit.workflows.rehearsal.test_multicast_prediction import WITHOUT_QUERIER, with_querier, with_rule
 
@@ -127,3 +129,14 @@ def test_dropped_queries_do_not_pass_if_no_port_names_a_node(tmp_path, vlan_name
 
     assert result.runbook.trial.final_needs["link0"].health == health
     assert check_change(site, site, require_healthy=True).status != "passed"
+
+
+@pytest.mark.parametrize(
+    ("removed", "status"), [("", "passed"), ("up ip route add 10.46.0.13/32 dev ens1f1", "failed")]
+)
+def test_routed_mesh_needs_each_host_route(tmp_path, removed, status):
+    site = shutil.copytree(LAYOUTS / "mesh-routed", tmp_path / "site")
+    path = site / "pve1/etc/network/interfaces"
+    path.write_text(path.read_text(encoding="utf-8").replace(removed, ""), encoding="utf-8")
+
+    assert check_change(site, site, require_healthy=True).status == status

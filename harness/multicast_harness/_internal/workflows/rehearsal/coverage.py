@@ -10,7 +10,6 @@ from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
 from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
-from multicast_harness._internal.ingest.draft.site_network.meshes import find_direct_cables
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.corosync_keys import ChangeEffect, Trait, has_trait
 from multicast_harness._internal.text import abbreviate
@@ -125,7 +124,7 @@ def _cluster_lines(sites: Sequence[Site]) -> Iterator[Place]:
 
 def obstacles(states: Sequence[SiteState], source: str) -> Iterator[Unverified]:
     """Yield the reasons why no replica can be built. ``source`` is the name of corosync.conf."""
-    direct_cables = find_direct_cables([(state.hosts, state.cables) for state in states])
+    direct_cables = states[0].setting.direct_cables
     for state in states:
         for host in state.hosts.values():
             file = host.configuration.ledger.source if host.configuration else source

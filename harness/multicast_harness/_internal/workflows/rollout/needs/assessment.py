@@ -72,7 +72,9 @@ class Assessment:
 
     def __init__(self, state: SiteState) -> None:
         self.state = state
-        self._tracer = Tracer(state.powered_hosts, state.switching, state.firewall)
+        self._tracer = Tracer(
+            state.powered_hosts, state.switching, state.firewall, state.setting.direct_cables
+        )
         self._multicast = Multicast(state)
         self._outcomes: dict[Connection, Outcome] = {}
 

@@ -114,8 +114,13 @@ class Tracer:
     """Evaluates connections between the hosts that have power. ``firewall`` returns a host's firewall."""
 
     def __init__(
-        self, hosts: Mapping[str, Host], switching: Switching, firewall: Callable[[str], NodeFirewall | None]
+        self,
+        hosts: Mapping[str, Host],
+        switching: Switching,
+        firewall: Callable[[str], NodeFirewall | None],
+        direct_cables: Mapping[Card, Card],
     ) -> None:
+        self._direct_cables = direct_cables
         self._hosts, self._switching, self._firewall = hosts, switching, firewall
         self._owners: dict[Address, list[Host]] = {}
         for host in hosts.values():
@@ -243,6 +248,7 @@ class Tracer:
 
     def _cross(self, sender: Host, out: str, receiver: Host, into: str, source: Address) -> _Path:
         """Return the path between two interfaces in one broadcast domain."""
+        self._check_direct_cables(sender, out, receiver)
         starts, ends = self._entries(sender, out), self._entries(receiver, into)
         for way, port, segment in starts:
             for far_way, far_port, far_segment in ends:
@@ -273,6 +279,19 @@ class Tracer:
                 f"{_describe_place(sender.name, out, port, segment)}"
             )
         raise _Undeliverable(reason, is_guess=port.is_guess or far_port.is_guess)
+
+    def _check_direct_cables(self, sender: Host, interface: str, receiver: Host) -> None:
+        """Require that an interface in a mesh leads to the receiver, or to a host that bridges the mesh."""
+        peers: list[Card | None] = []
+        for way in sender.exits[interface]:
+            peers += (self._direct_cables.get(Card(sender.name, card)) for card in way.uplink.cards)
+        names = [peer.host for peer in peers if peer is not None]
+        if not names or len(names) < len(peers) or receiver.name in names or sender.meshed_bridges:
+            return
+        reason = (
+            f"{sender.name} sends packets for {receiver.name} through {interface}, which leads to {names[0]}"
+        )
+        raise _Undeliverable(reason)
 
     def _entries(self, host: Host, interface: str) -> list[tuple[Exit, ActivePort, Segment]]:
         """Return the places at which the frames of an interface enter the switches."""

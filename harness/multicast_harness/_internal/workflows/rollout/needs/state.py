@@ -47,6 +47,8 @@ class Setting:
     vlans: frozenset[int]
     policy: str
     is_proxmox: bool
+    direct_cables: Mapping[Card, Card] = field(default_factory=dict)
+    """The far end of each card that is cabled directly to another host."""
     flows: Sequence[NamedFlow] = ()
     ceph_nodes: Mapping[str, frozenset[str]] = field(default_factory=dict)
     ignored: frozenset[str] = frozenset()

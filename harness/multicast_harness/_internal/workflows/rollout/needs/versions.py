@@ -15,6 +15,7 @@ from multicast_harness._internal.ingest.draft.hosts.uplinks import possible_host
 from multicast_harness._internal.ingest.draft.progress import named_switches
 from multicast_harness._internal.ingest.draft.site_network.assumptions import guessed_links, guessed_ports
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host, create_stand_in
+from multicast_harness._internal.ingest.draft.site_network.meshes import find_direct_cables
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.ingest.draft.site_network.wiring import Card, Wiring
 from multicast_harness._internal.ingest.load import Site
@@ -126,6 +127,9 @@ class _Resolver:
             mlag_peers=wirings[-1].mlag_peers,
             policy=policy,
             is_proxmox=is_proxmox,
+            direct_cables=find_direct_cables(
+                [(own, wiring.cables) for own, wiring in zip(hosts, wirings, strict=True)]
+            ),
             flows=self._resolved_flows(),
             ceph_nodes=self._ceph_nodes(hosts),
             ignored=ignored,
