@@ -10,12 +10,8 @@ from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.output import Kind
 from multicast_harness._internal.text import count, join_names
-from multicast_harness._internal.workflows.rehearsal.instructions import (
-    Commands,
-    check_commands,
-    step_commands,
-    undo_commands,
-)
+from multicast_harness._internal.workflows.rehearsal.instructions.model import Commands, Instructions
+from multicast_harness._internal.workflows.rehearsal.instructions.steps import step_instructions
 from multicast_harness._internal.workflows.rehearsal.observation import StepResult
 from multicast_harness._internal.workflows.rehearsal.rehearser import Outcome, Trial
 from multicast_harness._internal.workflows.replica.linux_states import Section
@@ -39,7 +35,7 @@ _UNTESTED_COMMANDS = (
 _BULK = "# The remainder is the configuration of the devices, and the differences from the real site."
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True)
 class RunbookStep:
     """One step of a runbook. ``way_back`` holds the steps of the rehearsed rollback, if there is one."""
 
@@ -52,20 +48,25 @@ class RunbookStep:
         """The step in the syntax of a steps file."""
         return self.result.slot.transition.step.text
 
+    @cached_property
+    def instructions(self) -> Instructions:
+        """The commands that perform, check and undo the step."""
+        return step_instructions(self.result.slot.transition)
+
     @property
     def commands(self) -> list[Commands]:
         """The commands that perform the step."""
-        return step_commands(self.result.slot.transition)
+        return list(self.instructions.commands)
 
     @property
     def checks(self) -> list[str]:
         """The commands to run before the next step."""
-        return check_commands(self.result.slot.transition)
+        return ["\n".join(block.lines) for block in self.instructions.checks]
 
     @property
     def undo(self) -> list[Commands]:
         """The commands that undo this step alone."""
-        return undo_commands(self.result.slot.transition)
+        return list(self.instructions.undo)
 
     @property
     def way_back(self) -> list[str]:
@@ -147,6 +148,7 @@ class RunbookStep:
             "deadline_s": result.deadline_s,
             "commands": [asdict(group) for group in self.commands],
             "checks": self.checks,
+            "check_commands": [asdict(block) for block in self.instructions.checks],
             "undo": [asdict(group) for group in self.undo],
             "rollback": rollback
             and {"steps": self.way_back, "is_safe": rollback.is_safe, "is_rehearsed": rollback.is_rehearsed},
@@ -413,5 +415,6 @@ def _describe_stall(result: StepResult) -> str:
 
 def _command_lines(groups: Sequence[Commands], indent: str = "") -> Iterator[str]:
     for group in groups:
+        yield from (f"   {indent}{note}" for note in group.notes)
         yield f"   {indent}On {join_names(group.devices)}:"
         yield from (f"       {line}" for line in group.lines)

@@ -1,0 +1,74 @@
+"""The commands, files and checks that make up a step of a runbook."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import StrEnum
+
+
+class CommandKind(StrEnum):
+    """The way in which an operator uses a block of lines."""
+
+    SHELL = "shell"
+    """Commands for a root shell on a host."""
+    SWITCH = "switch"
+    """Commands for the command line of a switch."""
+    MANUAL = "manual"
+    """Sentences that describe an action without a command, such as moving a cable."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class StepFile:
+    """A file that a block of commands installs or removes. ``path`` is its destination on the host.
+
+    ``content`` is the new text, or a unified diff if ``is_patch`` is true. It never contains a secret, and it
+    is None if the file is removed. ``source`` names the user's own copy of the file, if there is one.
+    """
+
+    path: str
+    mode: int
+    content: str | None
+    is_patch: bool = False
+    source: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class Commands:
+    """A block of lines, which an operator completes on all ``devices`` before beginning the next block.
+
+    Each item of ``lines`` is one physical line. ``notes`` holds sentences to read beforehand. The output of a
+    switch's check must contain the lines in ``expected``, and must not contain those in ``unexpected``.
+    ``is_tested`` is false for switch commands that were not applied to the switch's configuration.
+    """
+
+    devices: tuple[str, ...]
+    lines: tuple[str, ...]
+    kind: CommandKind = CommandKind.SHELL
+    notes: tuple[str, ...] = ()
+    files: tuple[StepFile, ...] = ()
+    expected: tuple[str, ...] = ()
+    unexpected: tuple[str, ...] = ()
+    is_tested: bool = True
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Instructions:
+    """The blocks that perform, check and undo a step, each in the order of entry.
+
+    A check on a host exits with a non-zero status if the step has not taken effect. ``obstacles`` holds the
+    reasons why the commands cannot perform the whole step, which prevent a pass.
+    """
+
+    commands: tuple[Commands, ...] = ()
+    checks: tuple[Commands, ...] = ()
+    undo: tuple[Commands, ...] = ()
+    obstacles: tuple[str, ...] = ()
+
+    def then(self, later: Instructions) -> Instructions:
+        """Return these instructions followed by others, which are undone first."""
+        return Instructions(
+            commands=(*self.commands, *later.commands),
+            checks=(*self.checks, *later.checks),
+            undo=(*later.undo, *self.undo),
+            obstacles=(*self.obstacles, *later.obstacles),
+        )

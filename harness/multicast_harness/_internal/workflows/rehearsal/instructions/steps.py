@@ -1,0 +1,121 @@
+"""Combine the instructions for the operations of a step."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
+from itertools import groupby
+
+from multicast_harness._internal.workflows.rehearsal.instructions.cluster import (
+    cluster_instructions,
+    health_checks,
+)
+from multicast_harness._internal.workflows.rehearsal.instructions.console import with_console_notes
+from multicast_harness._internal.workflows.rehearsal.instructions.firewalls import firewall_instructions
+from multicast_harness._internal.workflows.rehearsal.instructions.model import (
+    CommandKind,
+    Commands,
+    Instructions,
+)
+from multicast_harness._internal.workflows.rehearsal.instructions.networks import network_instructions
+from multicast_harness._internal.workflows.rehearsal.instructions.switches import switch_instructions
+from multicast_harness._internal.workflows.rollout.needs.state import SiteState
+from multicast_harness._internal.workflows.rollout.ordering.steps import (
+    Action,
+    Operation,
+    Transition,
+    perform,
+)
+
+_Writer = Callable[[Transition], Instructions]
+
+
+def step_instructions(transition: Transition) -> Instructions:
+    """Return the commands that perform, check and undo a step."""
+    found = Instructions()
+    for write, part in _split_by_writer(transition):
+        found = found.then(write(part))
+
+    before, after = transition.before, transition.after
+    partial_states = list(_partial_states(transition))
+    commands = with_console_notes(_merged(found.commands), before, [*partial_states, after])
+    undo = with_console_notes(_merged(found.undo), after, [*partial_states, before])
+    checks = _merged([*found.checks, *health_checks(transition)])
+    return replace(found, commands=_as_pasted(commands), checks=_as_pasted(checks), undo=_as_pasted(undo))
+
+
+def _split_by_writer(transition: Transition) -> Iterator[tuple[_Writer, Transition]]:
+    """Yield each run of operations that has the same writer, as a step of its own."""
+    runs = [(write, tuple(run)) for write, run in groupby(transition.step.operations, _writer)]
+    if len(runs) == 1:
+        yield runs[0][0], transition
+        return
+    state = transition.before
+    for write, operations in runs:
+        part = perform(state, replace(transition.step, operations=operations))
+        yield write, part
+        state = part.after
+
+
+def _writer(operation: Operation) -> _Writer:
+    match operation.action:
+        case Action.SWITCH:
+            return switch_instructions
+        case Action.NETWORK:
+            return network_instructions
+        case Action.CABLES:
+            return _cable_instructions
+        case Action.FIREWALL | Action.SHARED_FIREWALL:
+            return firewall_instructions
+        case _:
+            return cluster_instructions
+
+
+def _cable_instructions(transition: Transition) -> Instructions:
+    before, after = transition.before, transition.after
+    return Instructions(commands=_cable_moves(before, after), undo=_cable_moves(after, before))
+
+
+def _cable_moves(before: SiteState, after: SiteState) -> tuple[Commands, ...]:
+    moves = []
+    for card, cable in after.cables.items():
+        if cable != before.cables[card]:
+            line = f"Connect {card.name} to {cable.port} on {cable.switch}."
+            moves.append(Commands((card.host,), (line,), CommandKind.MANUAL))
+    return tuple(moves)
+
+
+def _partial_states(transition: Transition) -> Iterator[SiteState]:
+    """Yield the states within a step, because an operator enters its commands on one device at a time."""
+    operations = transition.step.operations
+    for count, operation in enumerate(operations[:-1], 1):
+        if operation.action in {Action.SWITCH, Action.NETWORK, Action.CABLES, Action.FIREWALL}:
+            yield perform(transition.before, replace(transition.step, operations=operations[:count])).after
+
+
+def _merged(blocks: Sequence[Commands]) -> list[Commands]:
+    """Join consecutive blocks that differ only in their devices, and drop the empty blocks."""
+    merged: list[Commands] = []
+    for block in blocks:
+        if not block.lines:
+            continue
+        if merged and replace(merged[-1], devices=block.devices) == block:
+            devices = dict.fromkeys((*merged[-1].devices, *block.devices))
+            merged[-1] = replace(block, devices=tuple(devices))
+        else:
+            merged.append(block)
+    return merged
+
+
+def _as_pasted(blocks: Sequence[Commands]) -> tuple[Commands, ...]:
+    """Put each block of several shell commands into a subshell, which stops at the first failure.
+
+    The shell reads the whole block before it runs the first command, and a failure does not end the session.
+    """
+    wrapped = []
+    for block in blocks:
+        if block.kind is CommandKind.SHELL and len(block.lines) > 1:
+            wrapped.append(replace(block, lines=("( set -e", *block.lines, ")")))
+        else:
+            wrapped.append(block)
+    return tuple(wrapped)

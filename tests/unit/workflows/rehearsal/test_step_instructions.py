@@ -1,0 +1,14 @@
+"""The combination of the commands of a step."""
+
+from multicast_harness._internal.workflows.rehearsal.instructions.steps import step_instructions
+
+from tests.unit.workflows.rehearsal.generated_sites import Site, Uplink, parser_for, perform_all
+
+
+def test_console_is_announced_before_ssh_is_cut_off(tmp_path):
+    parser = parser_for(tmp_path, Site(), Site(uplinks=(Uplink(allowed="1"), Uplink())))
+
+    transitions = perform_all(parser, "stop corosync on n1", "apply ash", "stop corosync on n3")
+
+    notes = [step_instructions(transition).commands[0].notes for transition in transitions]
+    assert ["console of n3" in "".join(lines) for lines in notes] == [False, True, True]
