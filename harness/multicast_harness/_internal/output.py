@@ -2,21 +2,26 @@
 
 A command never overwrites its input files. If a command declares the type of its output, it overwrites only
 files of that type. This protects the inputs that the command does not know by name: included topologies and
-profiles, other scenarios, and the files in run folders.
+profiles, other scenarios, and the files in run folders. An output folder is replaced only if it still has
+exactly the files that a command wrote.
 """
 
 from __future__ import annotations
 
+import hashlib
 import os
-from collections.abc import Iterable
+import shutil
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 
 from multicast_harness._internal.errors import ExitCode, HostError, write_error
 from multicast_harness._internal.files import is_stream, write_atomically
 
 _HEAD_SIZE = 4096
+MANIFEST = ".mcast-checksums"
+"""The file in an output folder that lists the folder's files, in the format of ``sha256sum``."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -30,6 +35,14 @@ class Kind:
     """The byte prefixes that identify this type of output. A file must begin with one of the prefixes."""
     suffixes: tuple[str, ...] = ()
     """File name suffixes that allow an existing file to be overwritten, regardless of its contents."""
+
+
+@dataclass(frozen=True, slots=True)
+class FolderFile:
+    """A file in an output folder. The user's umask applies to ``mode``."""
+
+    content: str | bytes
+    mode: int = 0o644
 
 
 class OverwriteError(HostError):
@@ -105,3 +118,93 @@ def _is_replaceable(path: Path, kind: Kind) -> bool:
     with path.open("rb") as file:
         head = file.read(_HEAD_SIZE)
     return not head or (head.startswith(kind.starts) and kind.mark.encode() in head)
+
+
+def check_output_folder(path: Path, *, inputs: Iterable[Path] = (), option: str) -> None:
+    """Raise HostError if an output folder cannot be created, or would replace files that must be kept."""
+    other = f"choose another name with {option}"
+    try:
+        if not path.absolute().parent.is_dir():
+            problem = f"{path} cannot be written: the folder {path.parent} does not exist"
+            raise HostError(problem, f"create the folder, or {other}")
+        if not path.exists():
+            return
+        if not path.is_dir():
+            raise OverwriteError(f"{path} already exists and is not a folder", other)
+        target = path.resolve()
+        if Path.cwd().is_relative_to(target):
+            raise OverwriteError(f"{path} is or contains the current folder", other)
+        for source in inputs:
+            if source.resolve().is_relative_to(target):
+                raise OverwriteError(f"{path} contains {source}, which is an input of this command", other)
+        foreign = _find_foreign_file(path)
+    except OSError as error:
+        raise HostError(f"{path} cannot be read: {error.strerror}", other) from error
+    if foreign is not None:
+        raise OverwriteError(
+            f"{path} already exists, and {foreign} was changed or was not written by mcast",
+            f"{other}, or remove the folder first",
+        )
+
+
+def write_output_folder(
+    path: Path, files: Mapping[str, FolderFile], *, inputs: Iterable[Path] = (), option: str
+) -> None:
+    """Check an output folder, and then replace it as a whole. Raises HostError.
+
+    The keys of ``files`` are relative paths. If the write fails, the previous folder remains.
+    """
+    check_output_folder(path, inputs=inputs, option=option)
+    for name in files:
+        relative = PurePosixPath(name)
+        if relative.is_absolute() or ".." in relative.parts or not name.isprintable():
+            raise HostError(f"{name!r} is not a valid name for a file in {path}", "rename it in the input")
+    target = path.resolve()
+    staging = target.parent / f".mcast-{os.urandom(6).hex()}.tmp"
+    fresh, previous = staging / "new", staging / "old"
+    try:
+        fresh.mkdir(parents=True)
+        _fill_folder(fresh, files)
+        if target.exists():
+            target.rename(previous)
+        fresh.rename(target)
+    except OSError as error:
+        raise write_error(path, error, option=f"{option} DIR") from error
+    finally:
+        if previous.exists() and not target.exists():
+            previous.rename(target)
+        shutil.rmtree(staging, ignore_errors=True)
+
+
+def _fill_folder(folder: Path, files: Mapping[str, FolderFile]) -> None:
+    manifest = []
+    for name, file in files.items():
+        path = folder / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.touch(file.mode, exist_ok=False)
+        content = file.content
+        path.write_bytes(content.encode("utf-8", "backslashreplace") if isinstance(content, str) else content)
+        manifest.append(f"{_manifest_line(folder, path)}\n")
+    (folder / MANIFEST).write_text("".join(manifest), encoding="utf-8")
+
+
+def _find_foreign_file(folder: Path) -> Path | None:
+    """Return a file that the folder's manifest does not list with its present contents, or None."""
+    manifest = folder / MANIFEST
+    listed = set()
+    if manifest.is_file():
+        listed = set(manifest.read_text(encoding="utf-8", errors="replace").splitlines())
+    for path in folder.rglob("*"):
+        if path.is_symlink():
+            return path
+        if path == manifest or path.is_dir():
+            continue
+        if not listed or not path.is_file() or _manifest_line(folder, path) not in listed:
+            return path
+    return None
+
+
+def _manifest_line(folder: Path, path: Path) -> str:
+    with path.open("rb") as file:
+        checksum = hashlib.file_digest(file, "sha256").hexdigest()
+    return f"{checksum}  {path.relative_to(folder).as_posix()}"
