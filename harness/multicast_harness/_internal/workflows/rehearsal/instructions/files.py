@@ -1,19 +1,51 @@
-"""The shell commands that install a file on a host, and that restore the previous file."""
+"""The shell commands that install a file on a host, and that restore the previous file.
+
+Each change has a backup folder on the host, which holds the files ``old`` and ``new``. The new file is built
+from the old one, so the host keeps its secrets and comments. The commands expect ``set -e``.
+"""
 
 from __future__ import annotations
 
+import hashlib
+import posixpath
+import re
 import shlex
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from difflib import unified_diff
+from functools import cached_property
 
+from multicast_harness._internal.secrets import HIDDEN
+from multicast_harness._internal.workflows.rehearsal.instructions.file_texts import (
+    Edit,
+    FileText,
+    Line,
+    Syntax,
+    edit_program,
+    find_edits,
+    print_rule,
+)
 from multicast_harness._internal.workflows.rehearsal.instructions.model import StepFile
 
+BACKUP_FOLDER = "/var/backups/mcast"
+UPLOAD_FOLDER = "/root"
+PRIVATE_MODE = 0o600
+_CLUSTER_FILE_SYSTEM = "/etc/pve/"
+_DELIMITER = "END_OF_FILE"
+_IS_INSTALLED = 'cmp -s "$file" $backup/new'
+_DRAFT = "draft=${file%/*}/.mcast-draft"
+"""Names a temporary file in the same folder. Daemons and wildcards skip a name that starts with a dot."""
+_DRAFT_OF_TARGET = 'target=$(readlink -f "$file"); draft=${target%/*}/.mcast-draft'
+_MAX_NOTED_LINES = 12
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+
+@dataclass(frozen=True, kw_only=True)
 class FileChange:
     """The text of a file before and after a step. None stands for a file that does not exist.
 
-    ``source`` names the user's own copy of the new file. The new file is written to ``draft_path`` and then
-    renamed, if a program reacts to each write.
+    The texts may contain secrets, or ``<hidden>`` in their place. ``source`` names the user's own copy of the
+    new file. An existing file keeps its mode, unless ``mode`` is 600. In /etc/pve, the new file is written to
+    ``draft_path`` and then renamed.
     """
 
     path: str
@@ -23,30 +55,283 @@ class FileChange:
     source: str = ""
     draft_path: str = ""
 
+    @cached_property
+    def versions(self) -> tuple[FileText, FileText]:
+        """The old and the new text. A missing file has no lines."""
+        old, new = self.old or "", self.new or ""
+        syntax = Syntax.of(self.path, (old, new))
+        return FileText(syntax, old), FileText(syntax, new)
+
+    @cached_property
+    def edits(self) -> list[Edit]:
+        """The changes to the settings."""
+        return find_edits(*self.versions)
+
+    @property
+    def has_effect(self) -> bool:
+        """Whether the versions differ in more than blanks and comments."""
+        return bool(self.edits) or (self.old is None) != (self.new is None)
+
+    @property
+    def new_secrets(self) -> list[Line]:
+        """The added lines that the commands must not print."""
+        return [line for edit in self.edits for line in edit.added if line.has_secret]
+
+    @cached_property
+    def backup(self) -> str:
+        """The backup folder, whose name differs for each change of the file and needs no quoting."""
+        shown = [self.path]
+        for version in self.versions:
+            shown += (line.shown or "" for line in version.settings)
+            shown.append("")
+        identifier = hashlib.sha256("\n".join(shown).encode(errors="replace")).hexdigest()[:8]
+        name = re.sub(r"[^A-Za-z0-9.-]", "_", posixpath.basename(self.path))[:100]
+        return f"{BACKUP_FOLDER}/{name}-{identifier}"
+
+    @property
+    def upload(self) -> str:
+        """The path to which the user copies ``source`` if the file gains a secret, or an empty string."""
+        return f"{UPLOAD_FOLDER}/{posixpath.basename(self.backup)}" if self.new_secrets else ""
+
+
+def change_lines(changes: Sequence[FileChange], validation: Sequence[str] = ()) -> list[str]:
+    """Return the commands that install some files, provided that all current files are the expected ones.
+
+    The commands in ``validation`` run when the backup folders hold the new files, before any is installed.
+    """
+    lines = []
+    for change in changes:
+        lines += guard_lines(change)
+    for change in changes:
+        lines += _staging_lines(change)
+    lines += validation
+    for change in changes:
+        lines += _commit_lines(change)
+    return _without_repeated_selection(lines)
+
+
+def undo_lines(changes: Sequence[FileChange]) -> list[str]:
+    """Return the commands that restore some files, unless any of them has changed again since the step."""
+    lines = []
+    for change in changes:
+        lines += _file_guard(change)
+    for change in reversed(changes):
+        lines += _rollback_lines(change)
+    return _without_repeated_selection(lines)
+
 
 def guard_lines(change: FileChange) -> list[str]:
-    """Return the commands that fail unless the host has the expected file."""
-    return [f"test {'! ' if change.old is None else ''}-e {shlex.quote(change.path)}"]
+    """Return the commands that fail unless the host has the old file, or the result of an earlier attempt."""
+    lines = _file_guard(change)
+    if change.upload:
+        lines += _digest_test(change.versions[1], change.upload)
+        lines.append(_failure(f"{change.upload} is missing, or is not the new version of $file"))
+    return lines
 
 
 def install_lines(change: FileChange) -> list[str]:
-    """Return the commands that install or remove the file."""
-    path = shlex.quote(change.path)
-    if change.new is None:
-        return [f"rm {path}"]
-    return [f"cat > {path} <<'END_OF_FILE'", *change.new.splitlines(), "END_OF_FILE"]
+    """Return the commands that back up the file, and then install or remove it. They follow the guard."""
+    return _without_repeated_selection([*_staging_lines(change), *_commit_lines(change)])
 
 
 def restore_lines(change: FileChange) -> list[str]:
     """Return the commands that restore the previous file, or that remove an added file."""
-    return install_lines(FileChange(path=change.path, old=change.new, new=change.old, mode=change.mode))
+    return undo_lines([change])
 
 
 def check_lines(change: FileChange) -> list[str]:
     """Return the commands that fail unless the host has the new file."""
-    return guard_lines(FileChange(path=change.path, old=change.new, new=change.old))
+    lines = [f"file={quote(change.path)}"]
+    if change.new is None:
+        return [*lines, 'test ! -e "$file" ||', _failure("$file still exists")]
+    if change.upload:
+        lines.append(f'{_upload_reader(change)} | cmp -s - "$file" ||')
+    else:
+        lines += _digest_test(change.versions[1], '"$file"')
+    return [*lines, _failure("$file is not the new file")]
+
+
+def file_notes(change: FileChange) -> list[str]:
+    """Return the sentences that describe a change, with its first changed lines."""
+    path = _printable(change.path)
+    if change.new is None:
+        return [f"Removes {path}, and keeps it in {change.backup}."]
+    notes = []
+    if change.upload:
+        source = _printable(change.source) or "your new file"
+        notes.append(f"First copy {source} to {change.upload} on the host, because it may contain a secret.")
+    if change.old is None:
+        return [*notes, f"Creates {path} with mode {change.mode:o}."]
+    differences = []
+    for edit in change.edits:
+        differences += (f"- {line.shown}" for line in edit.old_span if line.is_setting)
+        differences += (f"+ {line.shown}" for line in edit.added)
+    notes.append(f"Edits {path}, and keeps the previous file in {change.backup}:")
+    notes += (_printable(" ".join(line.split())) for line in differences[:_MAX_NOTED_LINES])
+    if len(differences) > _MAX_NOTED_LINES:
+        notes.append(f"... and {len(differences) - _MAX_NOTED_LINES} more lines")
+    return notes
+
+
+def file_obstacles(change: FileChange) -> list[str]:
+    """Return the reasons why the commands cannot produce the new file."""
+    if any(HIDDEN in line.text for line in change.new_secrets):
+        name = _printable(change.source or change.path)
+        return [f"{name} adds, moves or changes a line that contains {HIDDEN}; restore the line's full text"]
+    return []
 
 
 def step_file(change: FileChange) -> StepFile:
     """Describe the file for the report and for the folder of the step."""
-    return StepFile(path=change.path, mode=change.mode, content=change.new, source=change.source)
+    old, new = change.versions
+    # The host's file may have secrets and comments that a complete copy would lack.
+    is_patch = change.old is not None and any(
+        line.shown != line.text or line.has_secret for line in new.lines
+    )
+    if change.new is None:
+        content = None
+    elif is_patch or change.upload:
+        texts = [_shown_lines(version, HIDDEN) for version in (old, new)]
+        content = "".join(unified_diff(*texts, change.path, change.path, n=0))
+    else:
+        content = "".join(_shown_lines(new))
+    return StepFile(
+        path=change.path,
+        mode=change.mode,
+        content=content,
+        is_patch=is_patch or bool(change.upload),
+        source=change.source,
+        upload=change.upload,
+    )
+
+
+def quote(word: str) -> str:
+    """Quote a word for the shell, with no character that a terminal would interpret."""
+    if word.isprintable():
+        return shlex.quote(word)
+    escaped = ""
+    for byte in word.encode(errors="replace"):
+        escaped += chr(byte) if re.fullmatch(rb"[\w./]", bytes([byte])) else f"\\{byte:03o}"
+    return f"\"$(printf '{escaped}')\""
+
+
+def _shown_lines(version: FileText, hidden_comment: str = "") -> list[str]:
+    lines = []
+    for line in version.lines:
+        if line.shown is not None:
+            lines.append(f"{line.shown}\n")
+        elif hidden_comment:
+            lines.append(f"# {hidden_comment}\n")
+    return lines
+
+
+def _printable(text: str) -> str:
+    return "".join(character if character.isprintable() else "?" for character in text)
+
+
+# --- the parts of the commands ------------------------------------------------------------------------------
+
+
+def _selection(change: FileChange) -> str:
+    return f"file={quote(change.path)} backup={change.backup}"
+
+
+def _without_repeated_selection(lines: Iterable[str]) -> list[str]:
+    kept, selected = [], ""
+    for line in lines:
+        is_selection = line.startswith("file=") and f" backup={BACKUP_FOLDER}/" in line
+        if not (is_selection and line == selected):
+            kept.append(line)
+        if is_selection:
+            selected = line
+    return kept
+
+
+def _upload_reader(change: FileChange) -> str:
+    """Return the command that prints the user's file without a byte order mark and carriage returns."""
+    return rf"LC_ALL=C sed '1s/^\xef\xbb\xbf//; s/\r$//' {change.upload}"
+
+
+def _failure(message: str) -> str:
+    return f'  {{ echo "{message}" >&2; false; }}'
+
+
+def _awk(program: Sequence[str], rest: str) -> list[str]:
+    lines = [f"LC_ALL=C awk '{program[0]}", *(f"  {line}" for line in program[1:])]
+    lines[-1] += f"' {rest}"
+    return lines
+
+
+def _digest_test(version: FileText, file: str) -> list[str]:
+    """Return a test of a file's settings, which ends with the operator that precedes the alternative."""
+    # The checksum covers the error messages, because a missing file would otherwise equal an empty one.
+    reader = f"{file} 2>&1 |"
+    return [*_awk(version.digest_program(), reader), f"  sha256sum | grep -q ^{version.digest} ||"]
+
+
+def _file_guard(change: FileChange) -> list[str]:
+    if change.old is None:
+        return [
+            _selection(change),
+            f'{_IS_INSTALLED} || test ! -e "$file" ||',
+            _failure("$file already exists"),
+        ]
+    is_done = 'test -d $backup -a ! -e "$file"' if change.new is None else _IS_INSTALLED
+    return [
+        _selection(change),
+        f"{is_done} ||",
+        *_digest_test(change.versions[0], '"$file"'),
+        _failure("$file is not the expected file"),
+    ]
+
+
+def _staging_lines(change: FileChange) -> list[str]:
+    """Return the commands that fill the backup folder. A second attempt never backs up the new file."""
+    lines = [_selection(change), f"install -d -m 700 {BACKUP_FOLDER} $backup"]
+    if change.new is None:
+        return lines
+    if change.old is not None:
+        lines.append(f'{_IS_INSTALLED} || cp -aL "$file" $backup/old')
+    old, new = change.versions
+    if change.upload:
+        return [*lines, f"{_upload_reader(change)} > $backup/new"]
+    if change.old is not None:
+        return [*lines, *_awk(edit_program(old, change.edits), "$backup/old > $backup/new")]
+    texts = [line.shown for line in new.lines if line.shown is not None]
+    # A tab would start completion in an interactive shell, and old shells expand "!" in a here-document.
+    if all(re.fullmatch(r'[ "-~]*', text) and text != _DELIMITER for text in texts):
+        return [*lines, f"cat > $backup/new <<'{_DELIMITER}'", *texts, _DELIMITER]
+    return [*lines, *_awk(print_rule("BEGIN", new.lines), "> $backup/new")]
+
+
+def _commit_lines(change: FileChange) -> list[str]:
+    lines = [_selection(change)]
+    if change.new is None:
+        return [*lines, 'test ! -e "$file" || mv "$file" $backup/old']
+    if change.path.startswith(_CLUSTER_FILE_SYSTEM):
+        if change.old is None:
+            lines.append('mkdir -p "${file%/*}"')
+        return [*lines, _replace_shared(change, "new")]
+    if change.old is None:
+        return [*lines, _DRAFT, f'install -D -m {change.mode:o} $backup/new "$draft"; mv "$draft" "$file"']
+    # The copy of the old file provides the owner, the mode and the SELinux label.
+    chmod = 'chmod 600 "$draft"; ' if change.mode == PRIVATE_MODE else ""
+    write = f'cp -a $backup/old "$draft"; {chmod}cat $backup/new > "$draft"; mv "$draft" "$target"'
+    return [*lines, _DRAFT_OF_TARGET, write]
+
+
+def _rollback_lines(change: FileChange) -> list[str]:
+    lines = [_selection(change)]
+    if change.old is None:
+        return [*lines, 'rm -f "$file"']
+    condition = 'test ! -e "$file"' if change.new is None else _IS_INSTALLED
+    if change.path.startswith(_CLUSTER_FILE_SYSTEM):
+        return [*lines, f"if {condition}; then {_replace_shared(change, 'old')}; fi"]
+    draft, target = (_DRAFT, "$file") if change.new is None else (_DRAFT_OF_TARGET, "$target")
+    return [*lines, draft, f'if {condition}; then cp -a $backup/old "$draft"; mv "$draft" "{target}"; fi']
+
+
+def _replace_shared(change: FileChange, version: str) -> str:
+    """Return the commands that replace a file in /etc/pve, which has neither modes nor owners to set."""
+    draft = quote(change.draft_path) if change.draft_path else '"$file.new"'
+    return f'cat $backup/{version} > {draft}; mv {draft} "$file"'

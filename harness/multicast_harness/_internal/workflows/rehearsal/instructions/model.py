@@ -23,6 +23,7 @@ class StepFile:
 
     ``content`` is the new text, or a unified diff if ``is_patch`` is true. It never contains a secret, and it
     is None if the file is removed. ``source`` names the user's own copy of the file, if there is one.
+    If the file gains a secret, the user first copies ``source`` to the path ``upload`` on the host.
     """
 
     path: str
@@ -30,6 +31,7 @@ class StepFile:
     content: str | None
     is_patch: bool = False
     source: str = ""
+    upload: str = ""
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,0 +1,288 @@
+"""The settings in a host's file, and the awk programs that compare and edit them on the host.
+
+The user's copy of a file may differ from the host's in blanks and comments, and may lack its secrets. The
+programs therefore count only the lines that contain a setting, and leave all other lines alone.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from difflib import SequenceMatcher
+from pathlib import PurePosixPath
+
+from multicast_harness._internal.secrets import (
+    FILE_FORMATS,
+    HIDDEN,
+    redact,
+    redact_file,
+    redact_rules,
+    redact_settings,
+)
+
+_NO_SETTING = "^[^!-~]*([#;]|$)"
+"""Matches a blank line or a comment, in Python and in awk."""
+_CEPH_SETTING = r"^[ \t]*(\[|(public|cluster)[ _-](network|addr)|mon[ _-](host|addr)|ms[ _-])"
+"""Matches the lines that the collector keeps of a ceph.conf, in Python and in awk."""
+_BEFORE_COMMENT = r'^[^"#]*[ \t]#'
+"""Matches a setting up to the start of its comment, in Python and in awk."""
+_JOIN_CONTINUED = r'{ while (/\\$/ && (getline rest) > 0) $0 = $0 "\n" rest }'
+_STATEMENT = re.compile(r"((?:.*\\\n)*.*)\n")
+_FREE_TEXT = re.compile(
+    r'(?:--comment|--log-prefix|\bcomment|\bprefix) +("[^"\n]*"|[\w.:-]+)'
+    r"|<description>([^<\n]*)</description>"
+)
+_RULE_FILE = re.compile(r"ip6?tables|nftables|\.nft$")
+_DIGEST_LENGTH = 16
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Syntax:
+    """The rules for finding the settings in both versions of a file."""
+
+    path: str
+    joins_lines: bool
+    """Whether a continued line counts as one line. The collector blanks the rest of a hook that it hides."""
+    is_ceph_excerpt: bool
+
+    @classmethod
+    def of(cls, path: str, texts: Sequence[str]) -> Syntax:
+        """Return the syntax for some versions of the file at ``path``."""
+        is_collected = any(HIDDEN in text for text in texts)
+        return cls(
+            path=path,
+            joins_lines=is_collected and path.startswith("/etc/network/"),
+            is_ceph_excerpt=path.endswith("/ceph.conf") and all(map(_is_ceph_excerpt, texts)),
+        )
+
+    @property
+    def keeps_indentation(self) -> bool:
+        """Whether the indentation of a line has a meaning."""
+        return self.path.endswith(".yaml")
+
+    def is_setting(self, line: str) -> bool:
+        """Return whether a line counts in comparisons and edits."""
+        if self.is_ceph_excerpt:
+            return re.match(_CEPH_SETTING, line) is not None
+        return re.match(_NO_SETTING, line) is None
+
+    def numbering(self) -> str:
+        """Return the awk rules that set ``line`` to the number of a setting, or to 0 on any other line."""
+        if self.is_ceph_excerpt:
+            return f"{{ line = /{_CEPH_SETTING}/ ? ++n : 0 }}"
+        rule = f"{{ line = /{_NO_SETTING}/ ? 0 : ++n }}"
+        return f"{_JOIN_CONTINUED} {rule}" if self.joins_lines else rule
+
+    def normalise(self, line: str) -> str:
+        """Return a setting without its comment and its meaningless blanks."""
+        code = _without_comment(line)
+        if self.keeps_indentation:
+            return code.rstrip(" \t")
+        return re.sub(r"[ \t]+", " ", code).strip(" ")
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Line:
+    """A line of a file. ``shown`` is the text without secrets, or None for a comment that is not shown."""
+
+    text: str
+    shown: str | None
+    is_setting: bool
+    has_secret: bool
+
+
+class FileText:
+    """One version of a file. ``positions`` holds the index in ``lines`` of each setting."""
+
+    def __init__(self, syntax: Syntax, text: str) -> None:
+        self.syntax = syntax
+        self.lines = list(_parse(syntax, text))
+        self.positions = [index for index, line in enumerate(self.lines) if line.is_setting]
+        self.settings = [self.lines[index] for index in self.positions]
+        self.keys = [syntax.normalise(line.text) for line in self.settings]
+
+    @property
+    def digest(self) -> str:
+        """The start of the checksum of all settings that contain no secret."""
+        checksum = hashlib.sha256()
+        for line in self.settings:
+            if not line.has_secret:
+                plain = re.sub(r"[^\t -~]", "", line.text)
+                checksum.update(f"{self.syntax.normalise(plain)}\n".encode())
+        return checksum.hexdigest()[:_DIGEST_LENGTH]
+
+    def digest_program(self) -> list[str]:
+        """Return the lines of an awk program that prints the text which ``digest`` covers."""
+        skipped = ["line == 0"]
+        for number, line in enumerate(self.settings, 1):
+            if line.has_secret:
+                skipped.append(f"line == {number}")
+        squeeze = r'sub(/[ \t]+$/, "")' if self.syntax.keeps_indentation else "$1 = $1"
+        return [
+            f"{self.syntax.numbering()} {' || '.join(skipped)} {{ next }}",
+            rf'{{ gsub(/[^\t -~]/, "") }} /{_BEFORE_COMMENT}/ {{ sub(/#.*/, "") }} {{ {squeeze}; print }}',
+        ]
+
+    def span(self, start: int, end: int) -> list[Line]:
+        """Return the settings from ``start`` up to ``end``, with the blank lines and comments around them."""
+        first = self.positions[start - 1] + 1 if start else 0
+        last = self.positions[end] if end < len(self.positions) else len(self.lines)
+        return self.lines[first:last]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Edit:
+    """The replacement of the old settings from index ``start`` up to ``end`` by ``added``.
+
+    ``old_span`` and ``new_span`` include the blank lines and comments around the settings.
+    """
+
+    start: int
+    end: int
+    added: Sequence[Line]
+    old_span: Sequence[Line]
+    new_span: Sequence[Line]
+
+
+def find_edits(old: FileText, new: FileText) -> list[Edit]:
+    """Return the edits that turn the settings of ``old`` into those of ``new``."""
+    edits = []
+    matcher = SequenceMatcher(None, old.keys, new.keys, autojunk=False)
+    for kind, start, end, new_start, new_end in matcher.get_opcodes():
+        if kind != "equal":
+            edit = Edit(
+                start=start,
+                end=end,
+                added=new.settings[new_start:new_end],
+                old_span=old.span(start, end),
+                new_span=new.span(new_start, new_end),
+            )
+            edits.append(edit)
+    return edits
+
+
+def edit_program(old: FileText, edits: Sequence[Edit]) -> list[str]:
+    """Return the lines of an awk program that copies the host's file and makes some edits."""
+    before: list[str] = []
+    after: list[str] = []
+    for edit in edits:
+        gap_length = len(edit.old_span)
+        if edit.end > edit.start:
+            before += _replacement(edit)
+        elif gap_length and _texts(edit.new_span[:gap_length]) == _texts(edit.old_span):
+            # The new lines follow the comments, which describe the preceding interface on Proxmox VE.
+            is_last = edit.start == len(old.settings)
+            before += print_rule(
+                "END" if is_last else f"line == {edit.start + 1}", edit.new_span[gap_length:]
+            )
+        else:
+            added = list(edit.new_span)
+            if gap_length and _texts(added[-gap_length:]) == _texts(edit.old_span):
+                del added[-gap_length:]
+            after += print_rule(f"line == {edit.start}" if edit.start else "BEGIN", added)
+    return [old.syntax.numbering(), *before, "{ print }", *after]
+
+
+def print_rule(condition: str, lines: Sequence[Line], last_statement: str = "") -> list[str]:
+    """Return the lines of an awk rule that prints some lines of a file."""
+    statements = [f"print {_awk_string(line.shown)}" for line in lines if line.shown is not None]
+    if last_statement:
+        statements.append(last_statement)
+    if len(statements) <= 2:
+        return [f"{condition} {{ {'; '.join(statements)} }}"]
+    return [f"{condition} {{", *(f"  {statement}" for statement in statements), "}"]
+
+
+def _replacement(edit: Edit) -> Iterator[str]:
+    """Yield the rules that delete the old settings of an edit, and print the new ones in their place."""
+    first, last = edit.start + 1, edit.end
+    if edit.added:
+        inner = [index for index, line in enumerate(edit.new_span) if line.is_setting]
+        yield from print_rule(f"line == {first}", edit.new_span[inner[0] : inner[-1] + 1], "next")
+        if last > first:
+            yield f"{_range('line', first + 1, last)} {{ next }}"
+        return
+    # The variable n keeps its value on the blank lines and comments that follow a setting.
+    leading = next(index for index, line in enumerate(edit.old_span) if line.is_setting)
+    removes_comments = _texts(edit.new_span) == _texts(edit.old_span[:leading]) and leading > 0
+    yield f"{_range('n' if removes_comments else 'line', first, last)} {{ next }}"
+
+
+def _range(variable: str, first: int, last: int) -> str:
+    if first == last:
+        return f"{variable} == {first}"
+    return f"{variable} >= {first} && {variable} <= {last}"
+
+
+def _texts(lines: Sequence[Line]) -> list[str]:
+    return [line.text.strip() for line in lines]
+
+
+def _awk_string(text: str) -> str:
+    """Quote a text for an awk program in single quotes, with no character that a terminal would interpret."""
+    escapes = {"\t": r"\t", '"': r"\"", "\\": r"\\"}
+    parts = []
+    for byte in text.encode(errors="replace"):
+        character = chr(byte)
+        if character in escapes:
+            parts.append(escapes[character])
+        elif " " <= character <= "~" and character not in "'!":
+            parts.append(character)
+        else:
+            parts.append(f"\\{byte:03o}")
+    return f'"{"".join(parts)}"'
+
+
+def _parse(syntax: Syntax, text: str) -> Iterator[Line]:
+    text = text.removeprefix("\ufeff").replace("\r\n", "\n")
+    if text and not text.endswith("\n"):
+        text += "\n"
+    filtered = _redact(syntax.path, _FREE_TEXT.sub(_drop_if_harmless, text)).split("\n")
+    statements = _STATEMENT.findall(text) if syntax.joins_lines else text.split("\n")[:-1]
+    start = 0
+    for statement in statements:
+        end = start + statement.count("\n") + 1
+        yield _classify(syntax, statement, "\n".join(filtered[start:end]))
+        start = end
+
+
+def _classify(syntax: Syntax, text: str, filtered: str) -> Line:
+    if not syntax.is_setting(text):
+        # Within a secret value of several lines, the filter hides even the comment sign.
+        is_shown = _is_harmless(text) and filtered.strip() != HIDDEN
+        return Line(text=text, shown=text if is_shown else None, is_setting=False, has_secret=False)
+    code = _without_comment(text)
+    if HIDDEN in code or HIDDEN in _without_comment(filtered) or not filtered.strip():
+        return Line(text=text, shown=filtered.strip("\n") or HIDDEN, is_setting=True, has_secret=True)
+    shown = text if _is_harmless(text[len(code) :]) else code.rstrip()
+    return Line(text=text, shown=shown, is_setting=True, has_secret=False)
+
+
+def _without_comment(line: str) -> str:
+    return line.partition("#")[0] if re.match(_BEFORE_COMMENT, line) else line
+
+
+def _is_harmless(free_text: str) -> bool:
+    """Return whether a comment has neither a keyword nor a format that suggests a secret."""
+    words = free_text.lstrip(" \t#;").strip('"')
+    return HIDDEN not in words and redact(words) == words
+
+
+def _drop_if_harmless(match: re.Match[str]) -> str:
+    return "-" if _is_harmless(match[1] or match[2]) else match[0]
+
+
+def _redact(path: str, text: str) -> str:
+    if _RULE_FILE.search(path):
+        return redact_rules(text)
+    is_known = any(PurePosixPath(path).match(pattern) for pattern in FILE_FORMATS)
+    # The filter for ceph.conf would blank every setting that the product does not read.
+    if is_known and not path.endswith("/ceph.conf"):
+        return redact_file(path, text)
+    return redact_settings(text)
+
+
+def _is_ceph_excerpt(text: str) -> bool:
+    return redact_file("/etc/ceph/ceph.conf", text).split() == text.split()
