@@ -36,7 +36,7 @@ _EXPORTED_FROM = {
     "workflows.case.run": ("Case",),
     "workflows.testing": ("Lab", "LabFailure", "Node", "OutputLine", "Program", "open_lab"),
     "workflows.fix.result": ("FixResult",),
-    "workflows.rehearsal.runbook": ("Rehearsal",),
+    "workflows.rehearsal.result": ("Rehearsal",),
     "workflows.rollout.report": ("ChangeReport",),
     "workflows.search.loop": ("Budget",),
     "workflows.search.nemesis": ("Nemesis",),

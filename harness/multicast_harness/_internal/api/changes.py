@@ -90,7 +90,7 @@ def check_change(  # noqa: PLR0913  one parameter for each option
         raise ArgumentError("vlan", "the needs of the cluster are not evaluated for a single VLAN")
     intended = tuple(map(IntendedLoss.parse, as_strings(accept_loss)))
     undo = [CommandFile.parse(option, "rollback") for option in as_strings(rollback)]
-    tickets = _command_files(old, new, commands)
+    tickets = command_files(old, new, commands)
     if not tickets and (steps or undo):
         problem = "the change is a complete configuration; give it as commands to use this option"
         raise ArgumentError("steps" if steps else "rollback", problem)
@@ -167,7 +167,7 @@ def apply_acceptances(
     )
 
 
-def _command_files(old: Path, new: Path | None, commands: Sequence[FilePath] | FilePath) -> list[CommandFile]:
+def command_files(old: Path, new: Path | None, commands: Sequence[FilePath] | FilePath) -> list[CommandFile]:
     """Return the files of commands, or an empty list if ``new`` holds complete configurations."""
     if (new is None) == (not commands):
         raise ArgumentError("commands", "give either the new configurations or commands")

@@ -28,13 +28,6 @@ def test_runbook_names_the_harmful_step_and_offers_a_procedure(capsys):
     result = json.loads(capsys.readouterr().out)
     step = result["runbook"]["steps"][result["runbook"]["harmful_step"] - 1]
     assert (step["step"], step["fenced"]) == ("apply elm for hv1", ["hv1"])
-    assert step["commands"][0]["lines"] == [
-        "configure terminal",
-        "interface GigabitEthernet1/0/1",
-        " switchport trunk allowed vlan 30",
-        "end",
-    ]
-    assert " switchport trunk allowed vlan 20" in step["undo"][0]["lines"]
     assert (result["procedure"]["is_safe"], result["procedure"]["is_rehearsed"]) == (True, False)
     assert "apply elm for hv3" in Path("runbook.html").read_text(encoding="utf-8")
     assert load(Path("rollout.scenario.yaml")).variants

@@ -13,16 +13,16 @@ import click
 from multicast_harness._internal.cli.configs.change_options import change_options, usage_errors
 from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.output import check_output, write_output
-from multicast_harness._internal.terminal import fit_terminal
+from multicast_harness._internal.output import check_output, check_output_folder, write_output
+from multicast_harness._internal.terminal import terminal_width
 
 _FILE = click.Path(dir_okay=False, path_type=Path)
 _HELP = """Rehearse a rollout in a replica of the site, and find an order in which the cluster stays healthy.
 
 OLD and NEW are folders or archives with corosync.conf and the files of the nodes and switches. The command
 splits their difference into steps, searches for a safe order, and performs it with the installed corosync
-under load and with fencing armed. It prints a runbook with the commands, the expected interruption, a check
-and the way back for each step. It never contacts a real device.
+under load and with fencing armed. If the order is safe, it prints a runbook with the commands, the expected
+interruption, a check and the way back for each step. It never contacts a real device.
 
 To rehearse your own order, or maintenance that changes no file, give the steps:
 
@@ -34,6 +34,8 @@ To rehearse your own order, or maintenance that changes no file, give the steps:
 \b
 Examples:
   mcast rehearse running/ planned/
+  mcast rehearse running/ planned/ --write-steps rollout/
+  mcast rehearse running/ --commands ticket.txt
   mcast rehearse running/ planned/ --steps steps.txt --rollback
   mcast rehearse running/ --step "restart sw1" --step "restart sw2"
   mcast rehearse running/ planned/ --html runbook.html --scenario rollout.scenario.yaml
@@ -49,6 +51,12 @@ Exit codes:
 @click.command(name="rehearse", help=_HELP)
 @click.argument("old", type=click.Path(exists=True, path_type=Path))
 @click.argument("new", type=click.Path(exists=True, path_type=Path), required=False)
+@click.option(
+    "--commands",
+    metavar="[DEVICE=]FILE",
+    multiple=True,
+    help="Rehearse the switch commands in FILE in their order, instead of reading NEW. Can be repeated.",
+)
 @click.option(
     "--steps",
     type=click.Path(exists=True, dir_okay=False, path_type=Path),
@@ -71,6 +79,13 @@ Exit codes:
 @click.option("--all", "show_all", is_flag=True, help="List all assumptions.")
 @click.option("--json", "wants_json", is_flag=True, help="Print the result as JSON.")
 @click.option("--html", type=_FILE, help="Write the runbook as an HTML page with a timeline.")
+@click.option(
+    "--write-steps",
+    "steps_folder",
+    type=click.Path(file_okay=False, path_type=Path),
+    metavar="DIR",
+    help="Write the commands and files of a safe procedure, with a subfolder for each step.",
+)
 @click.option("--scenario", type=_FILE, help="Save the rehearsal as a scenario, which pytest can run.")
 def command(
     *,
@@ -79,18 +94,19 @@ def command(
     wants_json: bool,
     html: Path | None,
     scenario: Path | None,
+    steps_folder: Path | None,
     **options: Any,
 ) -> ExitCode:
     """Rehearse the rollout, and print or write its runbook."""
-    if options["new"] is None and not (options["steps"] or options["step"]):
-        raise click.UsageError("Missing argument 'NEW', or option '--steps' or '--step'.")
+    if options["new"] is None and not (options["commands"] or options["steps"] or options["step"]):
+        raise click.UsageError("Missing argument 'NEW', or option '--commands', '--steps' or '--step'.")
     click.echo("rehearse: reading the configurations", err=True)
     # These imports take most of a second, so they come after the first progress message.
     from multicast_harness._internal.api.rehearsing import rehearse  # noqa: PLC0415
     from multicast_harness._internal.reporting.html.target import PAGE  # noqa: PLC0415
     from multicast_harness._internal.scenario.loader import SUFFIX  # noqa: PLC0415
     from multicast_harness._internal.workflows.rehearsal.page import format_page  # noqa: PLC0415
-    from multicast_harness._internal.workflows.rehearsal.runbook import SCENARIO  # noqa: PLC0415
+    from multicast_harness._internal.workflows.rehearsal.result import SCENARIO  # noqa: PLC0415
 
     if scenario is not None and not scenario.name.endswith(SUFFIX):
         raise click.BadParameter(f"the name must end in {SUFFIX}", param_hint="--scenario")
@@ -99,6 +115,8 @@ def command(
         for option, path, kind in (("--html", html, PAGE), ("--scenario", scenario, SCENARIO)):
             if path is not None:
                 check_output(path, kind, inputs=inputs, option=option)
+        if steps_folder is not None:
+            check_output_folder(steps_folder, inputs=inputs, option="--write-steps")
 
     progress = ProgressLine(sys.stderr, 1)
     try:
@@ -111,9 +129,13 @@ def command(
     if wants_json:
         click.echo(json.dumps(result.as_data(), indent=2))
     else:
-        click.echo(fit_terminal("\n".join(result.lines(show_all=show_all))))
+        click.echo("\n".join(result.lines(show_all=show_all, width=terminal_width())))
     if html is not None:
         write_output(html, format_page(result), PAGE, option="--html")
     if scenario is not None:
         write_output(scenario, result.scenario_text(), SCENARIO, option="--scenario")
+    if steps_folder is not None and result.safe_runbook is None:
+        click.echo(f"rehearse: {steps_folder} was not written, because no procedure is safe", err=True)
+    elif steps_folder is not None:
+        result.write_steps(steps_folder)
     return result.exit_code

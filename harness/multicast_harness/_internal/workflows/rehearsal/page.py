@@ -6,7 +6,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from multicast_harness._internal.reporting.html.templating import render_template
-from multicast_harness._internal.workflows.rehearsal.runbook import Rehearsal, Runbook, RunbookStep
+from multicast_harness._internal.workflows.rehearsal import runbook_text
+from multicast_harness._internal.workflows.rehearsal.result import Rehearsal
+from multicast_harness._internal.workflows.rehearsal.runbook import Runbook, RunbookStep
 from multicast_harness._internal.workflows.rollout.report import describe_change
 
 _CHART_WIDTH = 1000
@@ -32,6 +34,7 @@ def format_page(rehearsal: Rehearsal) -> str:
         styles=("change.css", "rehearsal.css"),
         rehearsal=rehearsal,
         timeline=Timeline,
+        text=runbook_text,
         describe_change=describe_change,
     )
 

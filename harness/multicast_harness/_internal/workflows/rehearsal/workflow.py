@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import tempfile
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack, closing
 from dataclasses import dataclass
 from pathlib import Path
@@ -14,10 +14,10 @@ from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.events import Event, Progress
 from multicast_harness._internal.errors import ExitCode, HostError
 from multicast_harness._internal.workflows.rehearsal import coverage
-from multicast_harness._internal.workflows.rehearsal.given_steps import StepLine, given_procedure
+from multicast_harness._internal.workflows.rehearsal.inputs import Rollout
 from multicast_harness._internal.workflows.rehearsal.lab_daemon import describe_missing_ring
 from multicast_harness._internal.workflows.rehearsal.rehearser import Outcome, Rehearser, Trial
-from multicast_harness._internal.workflows.rehearsal.runbook import Rehearsal
+from multicast_harness._internal.workflows.rehearsal.result import Rehearsal
 from multicast_harness._internal.workflows.replica.budget import Budget
 from multicast_harness._internal.workflows.replica.scenario_runs import ScenarioRuns
 from multicast_harness._internal.workflows.replica.site_replica import SOURCE
@@ -26,7 +26,6 @@ from multicast_harness._internal.workflows.rollout.needs.assessment import Asses
 from multicast_harness._internal.workflows.rollout.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.rollout.needs.delivery import Health
 from multicast_harness._internal.workflows.rollout.needs.state import SiteState
-from multicast_harness._internal.workflows.rollout.needs.versions import Versions
 from multicast_harness._internal.workflows.rollout.ordering.search import Goal, OrderSearch
 from multicast_harness._internal.workflows.rollout.ordering.steps import Action
 from multicast_harness._internal.workflows.rollout.ordering.syntax import StepParser
@@ -39,17 +38,10 @@ _FENCING_PROGRAMS = {"proxmox": (), "pacemaker": ("pacemakerd",), "sbd": ("pacem
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Request:
-    """A rollout to rehearse. ``folders`` holds the further versions that the ``steps`` name.
+    """A rollout to rehearse. ``end_state`` is the change check of OLD and NEW."""
 
-    ``end_state`` is the change check of OLD and NEW, and ``source`` is the name of corosync.conf.
-    """
-
-    versions: Versions
-    folders: Mapping[str, SiteState]
-    steps: Sequence[StepLine]
+    rollout: Rollout
     end_state: ChangeReport
-    source: str
-    has_archives: bool = False
     rollback: bool = False
     lab: bool = True
     within_s: float | None = None
@@ -60,10 +52,9 @@ def run_rehearsal(request: Request, on_progress: Callable[[str], None]) -> Rehea
 
     Raises HostError if this host cannot run the replica.
     """
-    old, new = request.versions.states[:2]
-    parser = StepParser(old, new, request.folders)
-    given = given_procedure(parser, request.steps) if request.steps else None
-    unapplied = list(dict.fromkeys(coverage.obstacles(request.versions.states, request.source)))
+    rollout = request.rollout
+    parser, old = rollout.parser, rollout.parser.old
+    unapplied = list(dict.fromkeys(coverage.obstacles(rollout.states, rollout.source)))
     if not request.lab:
         unapplied.append(Unverified(file="", reason="the steps were only predicted, because --no-lab is set"))
     activity = ""
@@ -95,14 +86,15 @@ def run_rehearsal(request: Request, on_progress: Callable[[str], None]) -> Rehea
             accepts_degraded=request.end_state.accepts_degraded,
             on_progress=announce,
         )
-        outcome = rehearser.run(given, is_end_state_sound=request.end_state.exit_code is not ExitCode.FAILED)
+        is_end_state_sound = request.end_state.exit_code is not ExitCode.FAILED
+        outcome = rehearser.run(rollout.given, is_end_state_sound=is_end_state_sound)
         if request.rollback:
             outcome.rollbacks = rehearser.rehearse_rollbacks(outcome.offered or outcome.main)
-    unapplied += _unapplied(outcome, parser, request.source)
+    unapplied += _unapplied(outcome, parser, rollout.source)
     return Rehearsal(
         outcome=outcome,
         end_state=request.end_state,
-        unapplied=tuple(dict.fromkeys((*unapplied, *request.end_state.unverified))),
+        not_rehearsed=tuple(dict.fromkeys((*unapplied, *request.end_state.unverified))),
         doubts=tuple(_doubts(outcome.main)),
         assumptions=tuple(dict.fromkeys(_assumptions(request, outcome.offered or outcome.main, why_derived))),
     )
@@ -181,10 +173,10 @@ def _is_resolved_names(entry: Assumption) -> bool:
 def _assumptions(request: Request, trial: Trial, why_derived: str) -> Iterator[Assumption]:
     for loss in request.end_state.accepted_losses:
         yield AssumptionCode.CHANGE_OUT_OF_SCOPE.assumption(
-            file=request.source, reason=f"accepted: {loss.reason}"
+            file=request.rollout.source, reason=f"accepted: {loss.reason}"
         )
-    yield from request.versions.assumptions
-    slots, setting = trial.scenario.slots, request.versions.states[0].setting
+    yield from request.rollout.assumptions
+    slots, setting = trial.scenario.slots, request.rollout.parser.old.setting
     reasons = []
     if any(slot.phases and slot.phases[0].state.outage.cards for slot in slots):
         reasons.append(
@@ -201,7 +193,7 @@ def _assumptions(request: Request, trial: Trial, why_derived: str) -> Iterator[A
         )
     if any(config.quorum.device for slot in slots for config in slot.transition.after.running.values()):
         reasons.append("the quorum device runs without TLS, so its certificates are assumed to be installed")
-    if request.has_archives:
+    if request.rollout.inputs.has_archives:
         reasons.append(
             "only the interfaces, routing, IP settings and firewalls are restored from the archives"
         )

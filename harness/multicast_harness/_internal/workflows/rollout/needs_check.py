@@ -229,5 +229,9 @@ def check_needs(old: Site, new: Site, fencing: str | None, options: NeedOptions)
                 parameter, f"the needs of the cluster are unknown, because {error}"
             ) from error
         return None
-    sources = (found.ledger.source for site in (new, old) for found in site.devices if found.device.cluster)
-    return NeedsCheck(versions, next(sources))
+    return NeedsCheck(versions, cluster_file_name(old, new))
+
+
+def cluster_file_name(old: Site, new: Site) -> str:
+    """Return the name of the new cluster configuration, or else that of the old one."""
+    return next(found.ledger.source for found in (*new.devices, *old.devices) if found.device.cluster)

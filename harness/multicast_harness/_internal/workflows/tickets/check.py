@@ -88,6 +88,28 @@ def _single_text(path: Path) -> str | None:
     return members[0].text() if len(members) == 1 and members[0].is_named else None
 
 
+def read_change(site: Site, files: Sequence[CommandFile]) -> Ticket:
+    """Read the commands of a change to the switches of a site. Raises InputFileError."""
+    devices = _platforms(site)
+    if not devices:
+        raise InputFileError("commands can be applied only to switches, and OLD contains no switch")
+    ticket = _read(files, devices, devices)
+    if not ticket.commands:
+        first = ticket.rollback[0]
+        raise InputFileError(
+            f"{_names(files)} contains only a rollback, which starts at {first.file}:{first.line}"
+        )
+    return ticket
+
+
+def _platforms(site: Site) -> dict[str, str]:
+    return {name: file.configurations[0].platform.name for name, file in switch_files(site).items()}
+
+
+def _names(files: Sequence[CommandFile]) -> str:
+    return ", ".join(dict.fromkeys(file.path.as_posix() for file in files))
+
+
 def _read(files: Sequence[CommandFile], devices: Mapping[str, str], default: Collection[str]) -> Ticket:
     """Read several files as one ticket. A file is for the ``default`` device if there is only one."""
     ticket = Ticket()
@@ -172,35 +194,23 @@ class TicketCheck:
         self, files: Sequence[CommandFile], rollback: Sequence[CommandFile], *, steps: bool
     ) -> TicketReport:
         """Check the state after all commands, and optionally each step and the rollback."""
-        devices = {
-            name: file.configurations[0].platform.name for name, file in switch_files(self.site).items()
-        }
-        if not devices:
-            raise InputFileError("commands can be applied only to switches, and OLD contains no switch")
-        ticket = _read(files, devices, devices)
+        ticket = read_change(self.site, files)
         changed = list(dict.fromkeys(command.device for command in ticket.commands))
-        names = ", ".join(dict.fromkeys(file.path.as_posix() for file in files))
-        if not changed:
-            first = ticket.rollback[0]
-            raise InputFileError(
-                f"{names} contains only a rollback, which starts at {first.file}:{first.line}"
-            )
         outcomes = {}
         if rollback:
             outcomes = dict.fromkeys(ticket.rollback, Outcome(LineStatus.SUPERSEDED))
-            separate = _read(rollback, devices, changed)
+            separate = _read(rollback, _platforms(self.site), changed)
             ticket.rollback = [*separate.commands, *separate.rollback]
             ticket.lines += (replace(line, is_rollback=True) for line in separate.lines)
-        planner = Planner(self.site, self.check)
+        planner = Planner(self.site)
         pauses = _apply(planner, ticket.commands)
         outcomes |= planner.finish(ticket.commands)
         for device in changed:
             planner.activate(device)
-        result = planner.check()
+        result = planner.check(self.check)
         undone = set() if steps else self._undone_harm(planner, pauses)
-        notes = [
-            f"The commands in {names} were applied to the running configuration of {', '.join(changed)}."
-        ]
+        devices = ", ".join(changed)
+        notes = [f"The commands in {_names(files)} were applied to the running configuration of {devices}."]
         if not any(planner.differences()):
             notes.append("The configuration is the same after the last command as before the first.")
         for command in ticket.rollback:
@@ -237,20 +247,17 @@ class TicketCheck:
             final = planner.changed_settings(device)
             if len(interim - final) >= max(1, len(final - interim)) and (device, interim) not in checked:
                 checked.add((device, interim))
-                report = self.evaluate(planner.check(pause.snapshot))
+                report = self.evaluate(planner.check(self.check, pause.snapshot))
                 if report.exit_code is ExitCode.FAILED or report.unverified:
                     found.add((pause.command.file, pause.command.remark_line))
         return found
 
     def _steps(self, ticket: Ticket) -> tuple[list[ChangeReport], Culprit | None]:
         """Check each state until one fails. Return the reports and the command that caused the failure."""
-        planner, reports = Planner(self.site, self.check), []
-        last = {command.device: command for command in ticket.commands}
-        for command in ticket.commands:
-            is_live = planner.apply(command) or command is last[command.device]
-            if is_live and planner.activate(command.device):
-                reports.append(self.evaluate(planner.check()))
-                if reports[-1].exit_code is ExitCode.FAILED:
-                    text = quote(command.text)
-                    return reports, Culprit(file=command.file, line=command.line, change="", text=text)
+        planner, reports = Planner(self.site), []
+        for command in planner.activations(ticket.commands):
+            reports.append(self.evaluate(planner.check(self.check)))
+            if reports[-1].exit_code is ExitCode.FAILED:
+                text = quote(command.text)
+                return reports, Culprit(file=command.file, line=command.line, change="", text=text)
         return reports, None

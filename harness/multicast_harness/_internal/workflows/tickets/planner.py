@@ -7,7 +7,7 @@ the result are then translated to the lines of the ticket and of the running con
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import fields, is_dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -47,8 +47,8 @@ def switch_files(site: Site) -> dict[str, InputFile]:
 class Planner:
     """Applies commands to the switches of a site, and checks the resulting state."""
 
-    def __init__(self, site: Site, check: Check) -> None:
-        self._site, self._check = site, check
+    def __init__(self, site: Site) -> None:
+        self._site = site
         self._files = switch_files(site)
         self._editors: dict[str, Editor] = {}
         self._running: dict[str, _Lines] = {}
@@ -63,6 +63,17 @@ class Planner:
             self._settings[command.device] = dict(editor.settings())
         self._editors[command.device].apply(command)
         return self._editors[command.device].is_live
+
+    def activations(self, commands: Sequence[Command]) -> Iterator[Command]:
+        """Apply commands, and yield each one that changes the active configuration of its device.
+
+        The last command for a device activates all earlier ones, even without a commit.
+        """
+        last = {command.device: command for command in commands}
+        for command in commands:
+            is_live = self.apply(command) or command is last[command.device]
+            if is_live and self.activate(command.device):
+                yield command
 
     def finish(self, commands: Iterable[Command]) -> dict[Command, Outcome]:
         """End a sequence of applied commands, and return their outcomes."""
@@ -83,24 +94,26 @@ class Planner:
         before, self._active[device] = self._active[device], self._editors[device].lines()
         return [text for text, _ in before] != [text for text, _ in self._active[device]]
 
-    def check(self, snapshot: Snapshot | None = None) -> Result:
+    def check(self, compare: Check, snapshot: Snapshot | None = None) -> Result:
         """Check a snapshot, or by default the active configurations, against the running configurations."""
         locations = _Locations()
         planned = self._active if snapshot is None else self._running | snapshot
         before, after = (self._site_with(lines, locations) for lines in (self._running, planned))
-        result: Result = locations.translate(self._check(before, after))[0]
+        result: Result = locations.translate(compare(before, after))[0]
         return result
 
+    def with_active_file(self, site: Site, device: str, label: str) -> Site:
+        """Return a site in which a device has its active configuration. ``label`` prefixes the file name."""
+        file = self._files[device]
+        lines = _with_outputs(file, self._active[device])
+        return _with_file(site, file, lines, str(Path(f"<{label}>", file.path.name)))
+
     def _site_with(self, versions: Snapshot, locations: _Locations) -> Site:
-        site, edited = replace(self._site), {}
+        site = self._site
         for device, settings in versions.items():
             file = self._files[device]
-            outputs = [Entry(text=file.lines[line - 1], origin=line) for line in sorted(file.output_lines)]
-            lines = [*settings, *((entry.text, entry) for entry in outputs)]
-            member = file.member.with_text("".join(f"{text}\n" for text, _ in lines))
-            member = replace(member, name=locations.add(file, lines))
-            edited[file.name] = read_file(file.name, member, site.parser, file)
-        site.files = [edited.get(file.name, file) for file in self._site.files]
+            lines = _with_outputs(file, settings)
+            site = _with_file(site, file, lines, locations.add(file, lines))
         return site
 
     def differences(self) -> Iterator[Culprit]:
@@ -134,6 +147,21 @@ def _open_editor(file: InputFile) -> Editor:
         f"{file.path}: commands cannot be applied to {platform.title}, only to Cisco IOS, NX-OS, Arista EOS, "
         "Junos and RouterOS; give the complete new configuration instead"
     )
+
+
+def _with_outputs(file: InputFile, settings: _Lines) -> _Lines:
+    """Return the lines of a configuration, followed by the command output that its original file contains."""
+    outputs = [Entry(text=file.lines[line - 1], origin=line) for line in sorted(file.output_lines)]
+    return [*settings, *((entry.text, entry) for entry in outputs)]
+
+
+def _with_file(site: Site, original: InputFile, lines: _Lines, name: str) -> Site:
+    """Return a copy of a site, in which a generated file replaces any version of the original file."""
+    member = original.member.with_text("".join(f"{text}\n" for text, _ in lines))
+    edited = read_file(original.name, replace(member, name=name), site.parser, original)
+    copy = replace(site)
+    copy.files = [edited if file.name == original.name else file for file in site.files]
+    return copy
 
 
 def _rules(settings: dict[str, Entry]) -> dict[str, dict[str, str]]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.text import join_names
@@ -32,7 +32,21 @@ def with_console_notes(
     if lost and noted:
         note = f"First open the console of {join_names(lost)}, because these commands cut off SSH."
         noted[0] = _with_note(noted[0], note)
+    if noted:
+        for note in _reconnection_notes(before, later[-1], lost):
+            noted[0] = _with_note(noted[0], note)
     return tuple(noted)
+
+
+def _reconnection_notes(before: SiteState, after: SiteState, lost: Sequence[str]) -> Iterator[str]:
+    """Yield a warning for each node that stays reachable, but loses the address of the operator's session."""
+    for node in before.setting.nodes:
+        if node in lost or node not in before.hosts or node not in after.hosts:
+            continue
+        old, new = before.management_address(node), after.management_address(node)
+        if old is not None and before.hosts[node].find(old) and not after.hosts[node].find(old):
+            remedy = "Use the console" if new in {None, old} else f"Use the console, or reconnect to {new}"
+            yield f"These commands end the SSH sessions to {old} on {node}. {remedy}."
 
 
 def _with_note(block: Commands, note: str) -> Commands:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from multicast_harness._internal.workflows.rehearsal.instructions.model import (
     CommandKind,
     Commands,
@@ -9,6 +11,7 @@ from multicast_harness._internal.workflows.rehearsal.instructions.model import (
 )
 from multicast_harness._internal.workflows.rehearsal.switch_commands import switch_commands
 from multicast_harness._internal.workflows.rollout.ordering.steps import (
+    Action,
     Transition,
 )
 
@@ -32,3 +35,13 @@ def switch_instructions(transition: Transition) -> Instructions:
         )
         found = found.then(Instructions(commands=(commands,), undo=(undo,)))
     return found
+
+
+def save_commands(transitions: Sequence[Transition]) -> tuple[Commands, ...]:
+    """Return the commands that save the configuration of each switch that the steps change."""
+    names: dict[str, None] = {}
+    for transition in transitions:
+        names.update(dict.fromkeys(transition.step.devices(Action.SWITCH)))
+    return (
+        (Commands(tuple(names), ("Save the running configuration.",), CommandKind.MANUAL),) if names else ()
+    )

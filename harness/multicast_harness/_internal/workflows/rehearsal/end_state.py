@@ -1,0 +1,59 @@
+"""Run the change check on NEW and on the intermediate states, before they are rehearsed."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+
+from multicast_harness._internal.engine.batch.coordinator import Batch
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.workflows.rehearsal.coverage import without_applied
+from multicast_harness._internal.workflows.rehearsal.inputs import Rollout
+from multicast_harness._internal.workflows.rollout.gate import ChangeCheck, Result
+from multicast_harness._internal.workflows.rollout.load_check import Loader, check_loading
+from multicast_harness._internal.workflows.rollout.needs.state import SiteState
+from multicast_harness._internal.workflows.rollout.needs.versions import resolve_versions
+from multicast_harness._internal.workflows.rollout.needs_check import NeedOptions
+from multicast_harness._internal.workflows.rollout.report import ChangeReport
+from multicast_harness._internal.workflows.tickets.check import Evaluate, TicketCheck
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class EndStateCheck:
+    """Checks a rollout as ``check-change`` does, except for the lines that the replica applies.
+
+    ``evaluate`` applies the user's acceptances to a result.
+    """
+
+    rollout: Rollout
+    fencing: str | None
+    options: NeedOptions
+    load: Loader
+    evaluate: Evaluate
+    on_progress: Callable[[str], None]
+
+    def run(self) -> ChangeReport:
+        """Return the report. Raises HarnessError if the input cannot be checked."""
+        inputs = self.rollout.inputs
+        self.on_progress("checking the new state")
+        if inputs.tickets:
+            check = TicketCheck(site=inputs.old, check=self._compare_edited, evaluate=self.evaluate)
+            return check.run(inputs.tickets, (), steps=False)
+        return self.evaluate(self._compare(inputs.old, inputs.new, self.rollout.states))
+
+    def _compare_edited(self, old: Site, new: Site) -> Result:
+        """Compare the sites that the check of a ticket generates, whose lines have their own numbers."""
+        versions = resolve_versions((old, new), self.fencing, self.options.flows, self.options.ignored)
+        return self._compare(old, new, versions.states)
+
+    def _compare(self, old: Site, new: Site, states: Sequence[SiteState]) -> Result:
+        check = ChangeCheck(old, new, fencing=self.fencing, needs=self.options)
+        result = check.run(Batch(), lambda _, text: self.on_progress(f"checking the new state, {text}"))
+        result = check_loading(result, old, new, self.load)
+        result = without_applied(result, (old, new), states)
+        for name, folder in self.rollout.inputs.folders.items():
+            self.on_progress(f"checking {name}")
+            result = folder.add_findings(
+                result, (self.rollout.parser.old, self.rollout.folders[name]), self.load
+            )
+        return result

@@ -1,0 +1,137 @@
+"""Read the versions of a site that a rehearsal needs, and resolve them into states and steps."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.ingest.bundles import InputFileError
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.ingest.tickets.editor import Command
+from multicast_harness._internal.workflows.rehearsal import ticket_steps
+from multicast_harness._internal.workflows.rehearsal.given_steps import StepLine, given_procedure
+from multicast_harness._internal.workflows.rehearsal.intermediate_states import (
+    IntermediateState,
+    reject_idle_steps,
+)
+from multicast_harness._internal.workflows.rehearsal.recorded_state import with_recorded_state
+from multicast_harness._internal.workflows.rollout.cluster_versions import NoClusterError
+from multicast_harness._internal.workflows.rollout.needs.state import SiteState
+from multicast_harness._internal.workflows.rollout.needs.versions import resolve_versions
+from multicast_harness._internal.workflows.rollout.needs_check import NeedOptions, cluster_file_name
+from multicast_harness._internal.workflows.rollout.ordering.procedures import Procedure
+from multicast_harness._internal.workflows.rollout.ordering.syntax import StepParser
+from multicast_harness._internal.workflows.rollout.snapshot_files import read_snapshots
+from multicast_harness._internal.workflows.tickets.check import CommandFile
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Rollout:
+    """The states of all versions, beginning with OLD and NEW. ``given`` is the user's own procedure.
+
+    ``folders`` holds the states of the further versions that the steps name.
+    """
+
+    inputs: RehearsalInputs
+    states: tuple[SiteState, ...]
+    folders: Mapping[str, SiteState]
+    parser: StepParser
+    given: Procedure | None
+    assumptions: tuple[Assumption, ...]
+
+    @property
+    def source(self) -> str:
+        """The name of corosync.conf."""
+        return cluster_file_name(self.inputs.old, self.inputs.new)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RehearsalInputs:
+    """The parsed files. If there are ``tickets``, ``edits`` holds the site after each of their changes."""
+
+    old: Site
+    new: Site
+    steps: Sequence[StepLine]
+    folders: Mapping[str, IntermediateState]
+    tickets: Sequence[CommandFile]
+    edits: Sequence[tuple[Command, Site]]
+
+    @property
+    def paths(self) -> list[Path]:
+        """The configuration files that were read."""
+        paths = []
+        for site in (self.old, self.new, *(folder.site for folder in self.folders.values())):
+            paths += [Path(member.name) for member in site.given]
+        return paths
+
+    @property
+    def has_archives(self) -> bool:
+        """Whether OLD or NEW contains a collected archive."""
+        return bool(self.old.inputs.snapshots or self.new.inputs.snapshots)
+
+    def resolve(self, fencing: str | None, options: NeedOptions) -> Rollout:
+        """Return the states and the user's procedure. Raises InputFileError and ArgumentError."""
+        for file in self.new.files:
+            if file.error is not None:
+                raise file.error
+        sites = [self.old, self.new]
+        sites += [site for _, site in self.edits]
+        sites += [folder.site for folder in self.folders.values()]
+        try:
+            versions = resolve_versions(sites, fencing, options.flows, options.ignored)
+        except NoClusterError as error:
+            raise InputFileError(f"{error}; mcast check-change can still compare the files") from error
+        versions = with_recorded_state(versions, self.old)
+
+        old, new, *further = versions.states
+        edited = further[: len(self.edits)]
+        folders = dict(zip(self.folders, further[len(self.edits) :], strict=True))
+        reject_idle_steps(self.steps, old, new, folders)
+        parser = StepParser(old, new, folders)
+        return Rollout(
+            inputs=self,
+            states=versions.states,
+            folders=folders,
+            parser=parser,
+            given=self._given_procedure(parser, edited),
+            assumptions=versions.assumptions,
+        )
+
+    def _given_procedure(self, parser: StepParser, edited: Sequence[SiteState]) -> Procedure | None:
+        changes = ticket_steps.list_changes([command for command, _ in self.edits], parser.old, edited)
+        if not self.steps:
+            return ticket_steps.ticket_procedure(parser.old, changes) if changes else None
+        given = given_procedure(parser, self.steps)
+        return ticket_steps.with_ticket_commands(given, parser.old, changes) if changes else given
+
+
+def read_inputs(
+    old: Path,
+    new: Path,
+    steps: Sequence[StepLine],
+    tickets: Sequence[CommandFile],
+    procedure_files: Sequence[Path],
+    on_progress: Callable[[str], None],
+) -> RehearsalInputs:
+    """Read OLD, NEW and the folders that the steps name. Raises HarnessError.
+
+    With ``tickets``, NEW is the result of their commands. ``procedure_files`` lists the tickets and the file
+    of steps, which may be stored in OLD or NEW although they configure nothing.
+    """
+    before, after = read_snapshots(old, new, lambda name: on_progress(f"reading {name}"))
+    excluded = {path.resolve() for path in procedure_files}
+    for site in (before, after):
+        site.files = [file for file in site.files if file.path.resolve() not in excluded]
+
+    edits = ticket_steps.apply_ticket(before, tickets) if tickets else []
+    if edits:
+        after = edits[-1][1]
+
+    folders = {}
+    for step in steps:
+        for name, path in step.sources.items():
+            if name not in folders:
+                folders[name] = IntermediateState.read(old, path)
+    return RehearsalInputs(old=before, new=after, steps=steps, folders=folders, tickets=tickets, edits=edits)

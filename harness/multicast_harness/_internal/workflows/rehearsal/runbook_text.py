@@ -1,0 +1,150 @@
+"""Format a runbook as text.
+
+Commands begin in the first column and are never wrapped, so that they can be pasted as they are. The way back
+follows the last step, so that the operator does not paste it together with a step.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from multicast_harness._internal.terminal import wrap_lines
+from multicast_harness._internal.text import count, join_names
+from multicast_harness._internal.workflows.rehearsal.instructions.model import CommandKind, Commands
+from multicast_harness._internal.workflows.rehearsal.runbook import Runbook, RunbookStep
+
+
+def overview_lines(runbook: Runbook) -> Iterator[str]:
+    """Yield the list of steps. A procedure without commands gets its timeline instead."""
+    if not runbook.has_commands:
+        yield from _timeline_lines(runbook)
+        return
+    yield f"{runbook.title}:"
+    for step in runbook.steps:
+        yield f"  {step.number}. {step.text}"
+    if not runbook.steps:
+        yield "  OLD and NEW have the same settings."
+    if runbook.save:
+        yield f"  Then save the configuration of {join_names(_devices(runbook.save))}."
+    if runbook.restarts and runbook.trial.is_rehearsed:
+        yield (
+            f"  As a final test, the rehearsal restarted corosync on {count(runbook.restarts, 'node')} in "
+            "turn, and each one rejoined."
+        )
+
+
+def _timeline_lines(runbook: Runbook) -> Iterator[str]:
+    yield f"{runbook.title} (not safe, so the commands are omitted):"
+    steps = runbook.steps
+    for step in steps:
+        at_s = step.result.slot.at_s - steps[0].result.slot.at_s
+        yield f"  {step.number}. {step.text} (at {at_s} s)"
+        yield from (f"       {line}" for line in _effect_lines(step))
+
+
+def _effect_lines(step: RunbookStep) -> Iterator[str]:
+    yield f"Interruption: {step.interruption}"
+    if step.deadline:
+        yield f"DEADLINE: {step.deadline}"
+    yield from (f"Then {health}: {text}" for health, text in step.impaired)
+    yield from (f"Note: {remark}" for remark in step.result.remarks)
+    if step.result.harm:
+        yield f"NOT SAFE: {step.result.harm}"
+
+
+def procedure_lines(runbook: Runbook, width: int | None) -> Iterator[str]:
+    """Yield the commands of all steps, and then those of the way back. ``width`` applies to the prose."""
+    steps = runbook.steps
+    for step in steps:
+        yield ""
+        yield from step_lines(step, f"Step {step.number} of {len(steps)}", width)
+    if runbook.save:
+        yield ""
+        yield "== Save the switch configurations =="
+        yield "Do this only when all checks have passed."
+        yield from _block_lines(runbook.save, "On", width)
+    if steps:
+        yield ""
+        yield from _way_back_lines(runbook, width)
+
+
+def step_lines(step: RunbookStep, label: str, width: int | None = None) -> Iterator[str]:
+    """Yield the effects, the commands and the checks of one step."""
+    yield f"== {label}: {step.text} =="
+    yield from wrap_lines(_effect_lines(step), width)
+    yield from _block_lines(step.commands, "On", width)
+    yield from _block_lines(step.instructions.checks, f"After {step.wait_s} s, check on", width)
+
+
+def _way_back_lines(runbook: Runbook, width: int | None) -> Iterator[str]:
+    yield "== Way back =="
+    if any(step.rollback for step in runbook.steps):
+        # Each way back is a whole procedure, so their commands would multiply the length of the report.
+        prose = ["The commands of these steps are in the output of --write-steps, --html and --json."]
+        for step in runbook.steps:
+            steps = "; ".join(step.way_back) or "nothing to undo"
+            prose.append(f"From step {step.number} ({step.rollback_status}): {steps}")
+        yield from wrap_lines(prose, width)
+        return
+
+    yield from wrap_lines([describe_way_back(runbook)], width)
+    for step in reversed(runbook.steps):
+        yield from _block_lines(step.undo, f"Undo step {step.number} on", width)
+
+
+def describe_way_back(runbook: Runbook) -> str:
+    """Return the introduction to the commands that undo the steps."""
+    text = "Undo the steps in reverse order, beginning with the last one that you started."
+    if runbook.save:
+        text += " If you have saved a switch's configuration, save it again afterwards."
+    return f"{text} This order was not rehearsed; --rollback rehearses the way back."
+
+
+def _block_lines(blocks: Sequence[Commands], lead: str, width: int | None) -> Iterator[str]:
+    for block in blocks:
+        yield ""
+        yield f"-- {lead} {join_names(block.devices)}{block_label(block)} --"
+        yield from wrap_lines(block_remarks(block), width)
+        if block.kind is CommandKind.MANUAL:
+            yield from block.lines
+            continue
+        yield ""
+        yield from block.lines
+        if block.expected or block.unexpected:
+            yield ""
+            yield from expectation_lines(block)
+
+
+def block_label(block: Commands) -> str:
+    """Return the qualification that follows the devices in the heading of a block, or an empty string."""
+    if block.kind is CommandKind.MANUAL:
+        return ", by hand"
+    return "" if block.is_tested else ", UNTESTED commands"
+
+
+def block_remarks(block: Commands) -> Iterator[str]:
+    """Yield the notes of a block, and a sentence for each file that it changes."""
+    yield from block.notes
+    for file in block.files:
+        source = f", as in {file.source}" if file.source else ""
+        if file.content is None:
+            yield f"Removes {file.path}."
+        elif file.is_patch:
+            yield f"Edits {file.path} (mode {file.mode:o}){source}."
+        else:
+            yield f"Installs {file.path} (mode {file.mode:o}){source}."
+
+
+def expectation_lines(block: Commands) -> Iterator[str]:
+    """Yield the lines that the output of a switch's check must and must not contain."""
+    for verb, lines in (("must", block.expected), ("must not", block.unexpected)):
+        if lines:
+            yield f"The output {verb} contain:"
+            yield from (f"    {line}" for line in lines)
+
+
+def _devices(blocks: Sequence[Commands]) -> list[str]:
+    names: dict[str, None] = {}
+    for block in blocks:
+        names.update(dict.fromkeys(block.devices))
+    return list(names)

@@ -1,0 +1,120 @@
+"""Turn the commands of a ticket into the steps of a rehearsal.
+
+Consecutive commands for one switch form one step. A command also ends a step if it makes a need worse than
+it is both before and after these commands, so that the replica shows the effect of a pause there.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from itertools import groupby
+
+from multicast_harness._internal.ingest.bundles import InputFileError
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.ingest.tickets.editor import Command
+from multicast_harness._internal.workflows.rehearsal.given_steps import MAX_STEPS
+from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment
+from multicast_harness._internal.workflows.rollout.needs.state import SiteState
+from multicast_harness._internal.workflows.rollout.ordering.procedures import Procedure
+from multicast_harness._internal.workflows.rollout.ordering.steps import (
+    Action,
+    Operation,
+    Step,
+    Transition,
+    perform,
+)
+from multicast_harness._internal.workflows.tickets.check import CommandFile, read_change
+from multicast_harness._internal.workflows.tickets.planner import Planner
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class TicketChange:
+    """A command that changes the active configuration of ``switch``, and the state that it leads to."""
+
+    command: Command
+    switch: str
+    state: SiteState
+
+    @property
+    def step(self) -> Step:
+        """The step that enters the commands for the switch up to this one."""
+        operation = Operation(action=Action.SWITCH, device=self.switch, source=self.state)
+        text = f"apply {self.switch} up to {self.command.file}:{self.command.line}"
+        return Step(text=text, operations=(operation,))
+
+
+def apply_ticket(site: Site, files: Sequence[CommandFile]) -> list[tuple[Command, Site]]:
+    """Return each command that changes a switch, with the site after it. Raises InputFileError."""
+    planner = Planner(site)
+    versions = []
+    for command in planner.activations(read_change(site, files).commands):
+        if len(versions) == MAX_STEPS:
+            raise InputFileError(
+                f"{command.file} makes more than {MAX_STEPS} changes; give the new configurations instead"
+            )
+        site = planner.with_active_file(site, command.device, f"after {command.file}:{command.line}")
+        versions.append((command, site))
+    return versions
+
+
+def list_changes(
+    commands: Sequence[Command], old: SiteState, states: Sequence[SiteState]
+) -> list[TicketChange]:
+    """Pair the commands that ``apply_ticket`` returns with the states of its sites."""
+    changes = []
+    for command, before, after in zip(commands, (old, *states), states, strict=False):
+        for name, switch in after.switches.items():
+            earlier = before.switches.get(name)
+            if earlier is None or earlier.configuration is not switch.configuration:
+                changes.append(TicketChange(command=command, switch=name, state=after))
+    return changes
+
+
+def ticket_procedure(old: SiteState, changes: Sequence[TicketChange]) -> Procedure:
+    """Return the steps that enter a ticket from its first line to its last."""
+    transitions: list[Transition] = []
+    state = old
+    for _, run in groupby(changes, lambda change: change.switch):
+        *earlier, last = run
+        transitions += _with_harmful_commands(state, earlier, last.step)
+        state = transitions[-1].after
+    return Procedure(title="your ticket", transitions=tuple(transitions))
+
+
+def with_ticket_commands(given: Procedure, old: SiteState, changes: Sequence[TicketChange]) -> Procedure:
+    """Add the harmful commands of a ticket to each of the user's steps that applies a whole switch."""
+    transitions: list[Transition] = []
+    state = old
+    for transition in given.transitions:
+        entered = []
+        for operation in transition.step.operations:
+            name = operation.device
+            is_whole_switch = operation.action is Action.SWITCH and operation.subjects is None
+            # The commands of the ticket apply only to a switch that still has its old configuration.
+            if is_whole_switch and operation.source is not old and state.switches[name] is old.switches[name]:
+                entered += [change for change in changes if change.switch == name][:-1]
+        transitions += _with_harmful_commands(state, entered, transition.step)
+        state = transitions[-1].after
+    return replace(given, transitions=tuple(transitions))
+
+
+def _with_harmful_commands(state: SiteState, changes: Sequence[TicketChange], step: Step) -> list[Transition]:
+    """Perform a step, preceded by a step for each of its commands that interrupts a need."""
+    final = Assessment(perform(state, step).after)
+    current = Assessment(state)
+    transitions = []
+    for change in changes:
+        transition = perform(current.state, change.step)
+        after = Assessment(transition.after)
+        if _interrupts_a_need(current, after, final):
+            transitions.append(transition)
+            current = after
+    return [*transitions, perform(current.state, step)]
+
+
+def _interrupts_a_need(before: Assessment, during: Assessment, after: Assessment) -> bool:
+    for name, need in during.needs.items():
+        if need.is_worse_than(before.needs.get(name)) and need.is_worse_than(after.needs.get(name)):
+            return True
+    return False

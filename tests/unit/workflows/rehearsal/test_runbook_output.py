@@ -1,0 +1,95 @@
+"""The text of a runbook, and the folder of its steps."""
+
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+from multicast_harness import HarnessError, rehearse
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.workflows.rehearsal.page import format_page
+from multicast_harness._internal.workflows.rollout.gate import ChangeCheck
+
+EXAMPLE = Path(__file__).parents[4] / "examples/rollout"
+
+
+@pytest.fixture(scope="module")
+def offered():
+    """A rollout whose best order is not safe, with a safe procedure."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(ChangeCheck, "networks", ())
+        return rehearse(EXAMPLE / "running", EXAMPLE / "planned", lab=False)
+
+
+@pytest.fixture
+def example(tmp_path, monkeypatch):
+    shutil.copytree(EXAMPLE, tmp_path, dirs_exist_ok=True)
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(ChangeCheck, "networks", ())
+
+
+def test_report_opens_with_the_verdict_and_lists_the_steps_before_any_command(offered):
+    lines = list(offered.lines())
+
+    assert lines[0] == lines[-1] == offered.verdict
+    first_command = lines.index(offered.procedure.steps[0].commands[0].lines[0])
+    for step in offered.procedure.steps:
+        assert f"  {step.number}. {step.text}" in lines[:first_command]
+
+
+def test_only_the_safe_procedure_has_commands(offered):
+    data = offered.as_data()
+
+    for step in data["runbook"]["steps"]:
+        assert (step["commands"], step["checks"], step["undo"]) == ([], [], [])
+    for step in data["procedure"]["steps"]:
+        assert bool(step["commands"] and step["checks"] and step["undo"]) is not step["is_final_restart"]
+    assert (bool(data["runbook"]["save"]), bool(data["procedure"]["save"])) == (False, True)
+
+
+def test_commands_are_neither_wrapped_nor_indented_on_a_narrow_terminal(offered):
+    text = "\n".join(offered.lines(width=30))
+
+    for step in offered.procedure.steps:
+        for block in (*step.commands, *step.instructions.checks, *step.undo):
+            assert "\n".join(("", *block.lines, "")) in text
+
+
+def test_folder_has_valid_scripts_and_the_files_of_each_step(offered, tmp_path):
+    offered.write_steps(tmp_path / "steps")
+
+    folders = sorted(path for path in (tmp_path / "steps").iterdir() if path.name[0].isdecimal())
+    assert len(folders) == len(offered.procedure.steps)
+    for folder, step in zip(folders, offered.procedure.steps, strict=True):
+        assert len(list((folder / "apply").iterdir())) == sum(len(block.devices) for block in step.commands)
+    for script in (tmp_path / "steps").rglob("*.sh"):
+        subprocess.run(["bash", "-n", script], check=True)
+    (installed,) = (tmp_path / "steps").glob("*/files/hv1/etc/network/interfaces")
+    assert installed.read_bytes() == (EXAMPLE / "planned/hv1/etc/network/interfaces").read_bytes()
+
+
+def test_faulty_end_state_has_no_commands_and_no_folder(example):
+    shutil.copytree("running", "faulty")
+    shutil.copy("planned/elm.cfg", "faulty/elm.cfg")
+
+    result = rehearse("running", "faulty", lab=False)
+
+    assert result.safe_runbook is None
+    assert "configure terminal" not in "\n".join(result.lines()) + format_page(result)
+    with pytest.raises(HarnessError):
+        result.write_steps("steps")
+    assert not Path("steps").exists()
+
+
+def test_rehearsed_way_back_has_commands_in_the_folder(example):
+    arguments = ["running", "--step", "stop corosync on hv1", "--step", "start corosync on hv1"]
+
+    code = execute(["rehearse", *arguments, "--no-lab", "--rollback", "--write-steps", "steps"])
+
+    assert code == ExitCode.UNVERIFIED
+    assert list(Path("steps").glob("1-*/rollback/1-start-corosync-on-hv1/apply/1-hv1.sh"))
+
+
+def test_folder_of_the_input_is_rejected_before_the_rehearsal(example):
+    assert execute(["rehearse", "running", "planned", "--write-steps", "planned"]) == ExitCode.BAD_INPUT
