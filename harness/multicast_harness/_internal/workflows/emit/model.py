@@ -5,7 +5,7 @@ sources.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Annotated, Any, ClassVar
 
@@ -147,7 +147,9 @@ class Platform:
 
     ``name`` is the name of the file, and ``title`` is the display name. ``profiles`` lists the switch
     profiles that use this platform, and ``versions`` lists the IGMP versions that its querier supports.
-    ``typed`` specifies where to enter the commands, such as the configuration mode.
+    ``typed`` specifies where to enter the commands, such as the configuration mode. ``save`` is the command
+    that saves the running configuration, if the platform needs one. ``show`` maps each kind of section, such
+    as ``interface``, to the command that prints the configuration of the section ``{name}``.
 
     ``changes`` maps each kind of change, such as ``querier on``, to one or more procedures. ``sources`` maps
     short names to documents, each of which at least one procedure must cite. ``kept_in`` is the configuration
@@ -168,6 +170,8 @@ class Platform:
     versions: tuple[int, ...]
     sources: Mapping[str, str]
     changes: Mapping[Kind, Annotated[tuple[Procedure, ...], BeforeValidator(_listed)]]
+    save: str = ""
+    show: Mapping[str, str] = field(default_factory=dict)
     kept_in: str = ""
     of_vlans: bool = False
     snoops_first: bool = False

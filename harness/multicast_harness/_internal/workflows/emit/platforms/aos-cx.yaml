@@ -1,6 +1,7 @@
 title: Aruba AOS-CX
 profiles: [aruba-cx]
 typed: in configuration mode (configure terminal), then save the configuration with "write memory"
+save: write memory
 versions: [2, 3]
 
 sources:

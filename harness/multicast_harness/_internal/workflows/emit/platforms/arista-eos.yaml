@@ -1,6 +1,13 @@
 title: Arista EOS
 profiles: [arista]
 typed: in configuration mode (configure terminal), then save the configuration with "write memory"
+save: write memory
+show:
+  interface: show running-config interfaces {name}
+  vlan: show running-config section ^vlan.{name}$
+  ip access-list: show ip access-lists {name}
+  section: show running-config section {name}
+  lines: show running-config | include {name}
 versions: [1, 2, 3]
 
 sources:

@@ -1,6 +1,13 @@
 title: Cisco IOS or IOS-XE
 profiles: [cisco-catalyst]
 typed: in configuration mode (configure terminal), then save the configuration with "write memory"
+save: write memory
+show:
+  interface: show running-config interface {name}
+  vlan: show running-config vlan {name}
+  ip access-list: show ip access-lists {name}
+  section: show running-config | section {name}
+  lines: show running-config | include {name}
 versions: [1, 2, 3]
 
 sources:

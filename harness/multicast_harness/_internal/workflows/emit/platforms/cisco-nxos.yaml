@@ -3,6 +3,13 @@ profiles: [cisco-nxos]
 typed: >-
   in configuration mode (configure terminal), then save the configuration with "copy running-config
   startup-config"
+save: copy running-config startup-config
+show:
+  interface: show running-config interface {name}
+  vlan: show running-config vlan {name}
+  ip access-list: show ip access-lists {name}
+  section: show running-config | section "{name}"
+  lines: show running-config | include {name}
 versions: [1, 2, 3]
 
 sources:

@@ -1,6 +1,7 @@
 title: Cisco small business (SG200 to SG500, CBS)
 profiles: [cisco-sg300]
 typed: in configuration mode (configure terminal), then save the configuration with "write"
+save: write
 versions: [2, 3]
 
 sources:

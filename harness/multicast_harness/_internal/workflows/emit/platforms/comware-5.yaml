@@ -1,6 +1,7 @@
 title: HP, H3C and 3Com Comware 5
 profiles: [comware-5]
 typed: in system view (system-view), then save the configuration with "save"
+save: save
 versions: [2, 3]
 snoops_first: true
 

@@ -1,6 +1,7 @@
 title: HPE and H3C Comware 7
 profiles: [comware]
 typed: in system view (system-view), then save the configuration with "save"
+save: save
 versions: [2, 3]
 snoops_first: true
 mtu_header: 18

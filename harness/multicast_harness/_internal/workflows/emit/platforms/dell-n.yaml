@@ -1,6 +1,7 @@
 title: Dell N-series (DNOS 6)
 profiles: [dell-n]
 typed: in configuration mode (configure), then save the configuration with "write memory"
+save: write memory
 versions: [1, 2]
 mtu_header: 18
 

@@ -1,6 +1,7 @@
 title: Dell OS10 (SmartFabric)
 profiles: [dell-os10]
 typed: in configuration mode (configure terminal), then save the configuration with "write memory"
+save: write memory
 versions: [2, 3]
 mtu_header: 32
 

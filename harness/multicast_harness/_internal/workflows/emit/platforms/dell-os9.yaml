@@ -1,6 +1,7 @@
 title: Dell OS9 (Force10)
 profiles: [dell-force10]
 typed: in configuration mode (configure), then save the configuration with "write memory"
+save: write memory
 versions: [2]
 snoops_first: true
 mtu_header: 18

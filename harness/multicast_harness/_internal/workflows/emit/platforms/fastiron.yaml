@@ -1,6 +1,7 @@
 title: FastIron (Brocade and Ruckus ICX, FCX)
 profiles: [brocade-icx]
 typed: in configuration mode (configure terminal), then save the configuration with "write memory"
+save: write memory
 versions: [2, 3]
 snoops_first: true
 

@@ -1,6 +1,7 @@
 title: FASTPATH (Netgear M4300, M4250, 7300; EdgeSwitch)
 profiles: [netgear-m4300]
 typed: at the privileged prompt, which ends with "#", then save the configuration with "write memory"
+save: write memory
 versions: [1, 2]
 mtu_header: 18
 

@@ -2,6 +2,7 @@ title: Huawei VRP
 profiles: [huawei]
 typed: >-
   in system view (system-view), then enter "commit" on newer releases and save the configuration with "save"
+save: save
 versions: [1, 2, 3]
 snoops_first: true
 

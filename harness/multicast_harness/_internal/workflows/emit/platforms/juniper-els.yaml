@@ -2,6 +2,8 @@ title: Juniper EX and QFX with ELS (2300, 3400, 4300 and later)
 profiles: [juniper-els]
 typed: >-
   in configuration mode (configure), then enter "commit confirmed 5", followed by "commit" if everything works
+show:
+  section: show configuration {name} | display set
 versions: [2, 3]
 snoops_first: true
 mtu_header: 14

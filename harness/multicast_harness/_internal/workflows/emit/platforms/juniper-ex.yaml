@@ -2,6 +2,8 @@ title: Juniper EX before ELS (2200 to 4500, 8200)
 profiles: [juniper-ex]
 typed: >-
   in configuration mode (configure), then enter "commit confirmed 5", followed by "commit" if everything works
+show:
+  section: show configuration {name} | display set
 versions: [1, 2, 3]
 mtu_header: 14
 

@@ -1,6 +1,8 @@
 title: MikroTik RouterOS
 profiles: [mikrotik]
 typed: in the terminal; the changes are saved immediately
+show:
+  section: /{name} export terse
 versions: [2, 3]
 snoops_first: true
 

@@ -1,6 +1,7 @@
 title: ProCurve or ArubaOS-Switch (HP 2530, 2920, 2930, 3810, 5400)
 profiles: [hp-procurve, hp-procurve-data-driven]
 typed: in configuration mode (configure), then save the configuration with "write memory"
+save: write memory
 versions: [2, 3]
 snoops_first: true
 
