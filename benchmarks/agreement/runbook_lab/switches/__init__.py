@@ -1,0 +1,1 @@
+"""Switches: an interpreter for each family of command lines, and the Linux bridge that they control."""
