@@ -108,6 +108,8 @@ class Site:
     """The measured profiles that the user specified, keyed by switch name."""
     file_keys: Mapping[str, str] = field(default_factory=dict)
     """For a comparison, the key of each file that replaces a file with another name."""
+    edited_rule_files: tuple[Member, ...] = ()
+    """For a comparison, the rule files of archives that ``inputs`` has replaced with their loaded rules."""
 
     def outputs(self, on_progress: Callable[[str], None] = lambda _: None) -> Material:
         """Return the facts in all files. Raises InputFileError if a named file cannot be read."""

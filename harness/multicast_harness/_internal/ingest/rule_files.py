@@ -15,10 +15,16 @@ def rule_files(file: InputFile) -> list[RuleFile]:
     A terminal session or the output of ``iptables -S`` is not such a file, and is taken from the parsers.
     """
     listings = [rules for rules in file.evidence.rules if rules.tool in IP_TOOLS]
-    if len({rules.tool for rules in listings}) == 1 and _is_loadable(file, listings[0].tool):
+    if loading_tool(file):
         numbers = tuple(range(1, len(file.lines) + 1))
         return [RuleFile(tool=listings[0].tool, lines=file.lines, numbers=numbers)]
     return [RuleFile(tool=rules.tool, lines=rules.lines, numbers=rules.numbers) for rules in listings]
+
+
+def loading_tool(file: InputFile) -> str:
+    """Return the tool that can load a whole file, or an empty string if there is none."""
+    tools = [rules.tool for rules in file.evidence.rules if rules.tool in IP_TOOLS]
+    return tools[0] if len(set(tools)) == 1 and _is_loadable(file, tools[0]) else ""
 
 
 def _is_loadable(file: InputFile, tool: str) -> bool:

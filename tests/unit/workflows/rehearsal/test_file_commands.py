@@ -4,7 +4,6 @@ import os
 import pty
 import random
 import subprocess
-from pathlib import Path
 
 import pytest
 from multicast_harness._internal.secrets import redact_file
@@ -18,6 +17,8 @@ from multicast_harness._internal.workflows.rehearsal.instructions.files import (
     undo_lines,
 )
 
+from tests.unit.workflows.rehearsal.host_steps import Node
+
 INTERFACES = "/etc/network/interfaces"
 PROFILE = "/etc/NetworkManager/system-connections/eno1.nmconnection"
 OLD = (
@@ -27,36 +28,6 @@ OLD = (
 NEW = OLD.replace("1500", "9000") + "\nauto eno3\niface eno3 inet static\n\taddress 10.0.1.1/24\n"
 SECRET = "Tr0ub4dor"
 SECURED = f"[connection]\nid=eno1\n\n[802-1x]\npassword={SECRET}\n\n[ipv4]\naddress1=10.0.0.1/24\n"
-
-
-class Node:
-    """A folder that stands for the root of a host."""
-
-    def __init__(self, root: Path, shell: str = "bash"):
-        self.root, self.shell = root, shell
-
-    def path(self, path):
-        return self.root / path.lstrip("/")
-
-    def write(self, path, text):
-        self.path(path).parent.mkdir(parents=True, exist_ok=True)
-        self.path(path).write_bytes(text.encode())
-
-    def read(self, path):
-        return self.path(path).read_bytes().decode()
-
-    def script(self, lines):
-        text = "\n".join(["( set -e", *lines, ")\n"])
-        for folder in ("/etc/", "/var/backups/", "/root/"):
-            text = text.replace(folder, f".{folder}")
-        return text
-
-    def run(self, lines):
-        command = [self.shell, "-c", self.script(lines)]
-        return subprocess.run(command, cwd=self.root, capture_output=True, text=True, check=False)
-
-    def succeeds(self, lines):
-        return self.run(lines).returncode == 0
 
 
 @pytest.fixture(params=["bash", "sh"])

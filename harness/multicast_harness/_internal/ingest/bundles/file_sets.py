@@ -5,7 +5,7 @@ from __future__ import annotations
 import posixpath
 import re
 from collections.abc import Sequence
-from dataclasses import dataclass, fields, replace
+from dataclasses import dataclass, field, fields, replace
 from fnmatch import fnmatchcase
 
 from multicast_harness._internal.ingest.bundles.model import Member
@@ -29,11 +29,13 @@ class NetworkFiles(Member):
     """The network configuration files in the folder ``root`` as one text, without the resolved ``includes``.
 
     ``starts`` pairs the name of each file with the number of lines that precede the file in the text.
+    ``parts`` holds the files themselves, even those that no source line includes.
     """
 
     root: str
     starts: tuple[tuple[str, int], ...]
     includes: tuple[Include, ...]
+    parts: tuple[Member, ...] = field(default=(), repr=False, compare=False)
 
     def locate(self, line: int) -> tuple[str, int]:
         """Return the file that contains a line of the text, and the line's number in that file."""
@@ -77,7 +79,9 @@ def join_network_files(root: str, files: Sequence[Member]) -> NetworkFiles:
         first = replace(first, name=f"{root}[{NETWORK_FILES}]", item=NETWORK_FILES, path="", command=command)
     first = first.with_text(text)
     values = {entry.name: getattr(first, entry.name) for entry in fields(Member)}
-    return NetworkFiles(**values, root=root, starts=tuple(starts), includes=tuple(includes))
+    return NetworkFiles(
+        **values, root=root, starts=tuple(starts), includes=tuple(includes), parts=tuple(files)
+    )
 
 
 def _included_pattern(include: re.Match[str], path: str) -> str:

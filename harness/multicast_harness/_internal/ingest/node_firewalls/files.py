@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.ingest.configs.linux.firewalld_files import ConfigFile
 from multicast_harness._internal.site.firewall import Table
+from multicast_harness._internal.site.host_files import HostFile
 
 PROXMOX, FIREWALLD, NFT, IPTABLES = "pve-firewall", "firewalld", "nft", "iptables"
 
@@ -23,6 +24,8 @@ class FirewallFiles:
     files: tuple[tuple[str, str], ...] = field(compare=False)
     contents: tuple[tuple[str, str], ...] = field(repr=False)
     """The kind and the text of each file or table."""
+    originals: tuple[HostFile, ...] = field(default=(), compare=False, repr=False)
+    """The files that a rollout can install. They exclude the listings."""
     replaces_shared: bool = False
     """Whether the listings already show the effect of cluster.fw."""
     proxmox: ConfigFile | None = field(default=None, compare=False, repr=False)

@@ -17,6 +17,7 @@ from multicast_harness._internal.ingest.draft.evidence import HostRules
 from multicast_harness._internal.ingest.draft.firewall.node_rules import unusable_table
 from multicast_harness._internal.ingest.draft.firewall.rule_texts import listing_of
 from multicast_harness._internal.ingest.file_parser import InputFile
+from multicast_harness._internal.ingest.host_files import path_in_tree
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.node_firewalls.files import (
     FIREWALLD,
@@ -25,8 +26,10 @@ from multicast_harness._internal.ingest.node_firewalls.files import (
     PROXMOX,
     FirewallFiles,
 )
+from multicast_harness._internal.ingest.rule_files import loading_tool
 from multicast_harness._internal.ingest.service_inputs import FirewalldFolder, is_firewalld_table, read_text
 from multicast_harness._internal.site.firewall import IP_TOOLS, Table
+from multicast_harness._internal.site.host_files import HostFile
 from multicast_harness._internal.site.names import source_device
 
 _CLUSTER_PATH, _HOST_PATH = "/etc/pve/firewall/cluster.fw", "/etc/pve/local/host.fw"
@@ -55,6 +58,8 @@ class _Input:
     rules: list[HostRules] = field(default_factory=list)
     """The listings, and the rule files that are not part of a snapshot."""
     collected_files: list[Member] = field(default_factory=list)
+    rule_files: dict[str, Member] = field(default_factory=dict)
+    """The files that a tool can load, by their paths on the node."""
     listed_tools: set[str] = field(default_factory=set)
     """The tools whose loaded rules a snapshot shows, even if there are none."""
     ipsets: dict[str, tuple[str, ...]] = field(default_factory=dict)
@@ -79,6 +84,8 @@ class SiteFirewalls:
             self._add_member(member)
         for rules in site.evidence.rules:
             self._add_rules(rules)
+        for member in (*all_files(site.inputs), *site.edited_rule_files):
+            self._add_rule_file(member)
         for folder in site.firewalld:
             found = self._inputs.get(folder.owner(nodes))
             if found is None or found.folder is not None:
@@ -124,6 +131,25 @@ class SiteFirewalls:
             facts = self._site.parser.output(member).facts
             found.ipsets = {fact.name: fact.entries for fact in facts if isinstance(fact, AddressSet)}
 
+    def _add_rule_file(self, member: Member) -> None:
+        path = path_in_tree(member)
+        file = None if member.command else self._parsed.get(member.name)
+        tool = loading_tool(file) if file else ""
+        if tool or _RULE_FILE.search(path):
+            host = next((rules.host for rules in file.evidence.rules), "") if file else ""
+            if found := self._owner(host or member.host, member.name):
+                found.rule_files[path or _USUAL_PATHS[tool]] = member
+
+    def _originals(self, found: _Input) -> Iterator[HostFile]:
+        if found.host_file:
+            yield HostFile(path=_HOST_PATH, name=found.host_file.name, text=found.host_file.text)
+        for file in found.folder.files if found.folder else ():
+            yield HostFile(path=f"/etc/firewalld/{file.item}", name=file.name, text=file.text)
+        for path, member in found.rule_files.items():
+            listings = [listing_of(rules) for rules in self._site.parser.file(member).evidence.rules]
+            tables = [table for listing in listings for table in listing.tables if table.tool in IP_TOOLS]
+            yield HostFile(path=path, name=member.name, text=read_text(member), tables=tuple(tables))
+
     def _add_host_file(self, member: Member, host: str) -> None:
         found = self._owner(host, member.name)
         file = ConfigFile(_HOST_PATH, member.name, read_text(member))
@@ -162,6 +188,7 @@ class SiteFirewalls:
             tool=PROXMOX,
             files=((_CLUSTER_PATH, chosen.name),),
             contents=((_CLUSTER_PATH, texts[chosen.name]),),
+            originals=(HostFile(path=_CLUSTER_PATH, name=chosen.name, text=read_text(chosen)),),
             proxmox=ConfigFile(_CLUSTER_PATH, chosen.name, read_text(chosen)),
         )
 
@@ -197,7 +224,10 @@ class SiteFirewalls:
             assumptions += unusable or ()
             gaps += unusable or () if not table.is_complete else ()
             usable += [table] if unusable is None else []
-        if not (usable or firewalld or host_file or assumptions or gaps or (replaces_shared and self.shared)):
+        has_rules = usable or firewalld or host_file or (replaces_shared and self.shared)
+        # A rollout must know a file that has no rules yet, unless the file has merely been collected.
+        has_file = any(member not in found.collected_files for member in found.rule_files.values())
+        if not (has_rules or has_file or assumptions or gaps):
             return None
         configured = [host_file] if host_file else []
         configured += (file._replace(item=f"/etc/firewalld/{file.item}") for file in firewalld)
@@ -212,6 +242,7 @@ class SiteFirewalls:
             tool=PROXMOX if host_file else FIREWALLD if firewalld else plain_tool,
             files=tuple(dict.fromkeys(files)),
             contents=tuple(contents),
+            originals=tuple(self._originals(found)),
             replaces_shared=replaces_shared,
             proxmox=host_file,
             firewalld=tuple(firewalld),

@@ -35,6 +35,16 @@ def interface_settings(host: Host, name: str) -> Settings:
     return settings
 
 
+def ovs_port_columns(host: Host, bridge: Bridge, name: str) -> dict[str, str]:
+    """Return the columns of a port of Open vSwitch, without those of the spanning tree."""
+    columns = translate(bridge.port_options.get(name, {}), host_options.OVS_PORT)
+    if stored := host.device.lags.get(name) or host.device.ports.get(name):
+        columns |= _vlan_columns(stored)
+    if host.tracer.interfaces[name].is_ovs_bond:
+        columns |= _bond_columns(host.device.lags[name])
+    return columns
+
+
 class _TableBuilder:
     def __init__(self, host: Host, vlans: Collection[int]) -> None:
         self._host, self._device, self._vlans = host, host.device, vlans
@@ -196,14 +206,10 @@ class _TableBuilder:
 
     def _vswitch_port(self, bridge: Bridge, name: str) -> VswitchPort:
         owner, options = _bridge_name(bridge.name), bridge.port_options.get(name, {})
-        columns = translate(options, host_options.OVS_PORT)
-        if stored := self._device.lags.get(name) or self._device.ports.get(name):
-            columns |= _vlan_columns(stored)
+        columns = ovs_port_columns(self._host, bridge, name)
         if _peer_name(name) in self._links:
             columns["other_config:rstp-enable"] = "false"  # An internal port never runs a spanning tree.
             return VswitchPort(bridge=owner, interfaces=(_peer_name(name),), columns=columns)
-        if name in self._ovs_bonds:
-            columns |= _bond_columns(self._device.lags[name])
         if bridge.name in self._host.meshed_bridges:
             columns |= translate(options, host_options.RSTP_PORT)
         return VswitchPort(bridge=owner, interfaces=self._ovs_bonds.get(name, (name,)), columns=columns)

@@ -129,6 +129,9 @@ def _with_loaded_rules(old: Site, new: Site, file: Member) -> tuple[Site, Site]:
     command = _LISTINGS[file.path]
     old_listing, listing = (_find_listing(site, file.host, command) for site in (old, new))
     old_file = _files_by_host(old).get((file.host, file.path))
+    new = replace(new, edited_rule_files=(*new.edited_rule_files, file))
+    if old_file is not None:
+        old = replace(old, edited_rule_files=(*old.edited_rule_files, old_file))
     if old_listing is None or listing is None:
         # Without a listing, the host is assumed to have loaded each version of the file.
         if old_file is not None:

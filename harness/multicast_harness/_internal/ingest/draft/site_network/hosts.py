@@ -15,6 +15,7 @@ from multicast_harness._internal.ingest.draft.bonds import kernel_mode
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.attachments import OVS, Attachment, FrameTracer, Tags
 from multicast_harness._internal.site.devices import Device, Port
+from multicast_harness._internal.site.host_files import HostFile
 from multicast_harness._internal.site.hosts import HostInterface, HostNetwork, HostRoute
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 
@@ -108,6 +109,8 @@ class Host:
     named_address: Address | None = None
     is_router: bool = False
     recorded: RecordedState = field(default_factory=RecordedState)
+    files: tuple[HostFile, ...] = ()
+    """The files that configure the network. Only a rollout has them."""
 
     @cached_property
     def tracer(self) -> FrameTracer:

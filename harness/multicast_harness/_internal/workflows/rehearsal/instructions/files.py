@@ -110,11 +110,15 @@ def change_lines(changes: Sequence[FileChange], validation: Sequence[str] = ()) 
     return _without_repeated_selection(lines)
 
 
-def undo_lines(changes: Sequence[FileChange]) -> list[str]:
-    """Return the commands that restore some files, unless any of them has changed again since the step."""
+def undo_lines(changes: Sequence[FileChange], preparation: Sequence[str] = ()) -> list[str]:
+    """Return the commands that restore some files, unless any of them has changed again since the step.
+
+    The commands in ``preparation`` run when all files have been compared, before any is restored.
+    """
     lines = []
     for change in changes:
         lines += _file_guard(change)
+    lines += preparation
     for change in reversed(changes):
         lines += _rollback_lines(change)
     return _without_repeated_selection(lines)

@@ -1,89 +1,312 @@
-"""The instructions for the steps that change a firewall."""
+"""The instructions for the steps that change a firewall.
+
+A rule file and the listing of its loaded rules differ in many details. A step therefore records the listing
+in the command that loads the rules, and its check compares the current listing with that record.
+"""
 
 from __future__ import annotations
 
+import posixpath
+import re
 import shlex
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from dataclasses import replace
 
+from multicast_harness._internal.ingest.configs.linux.firewalld_files import (
+    ConfigFile,
+    InvalidFileError,
+    parse_file,
+)
 from multicast_harness._internal.ingest.node_firewalls import FirewallFiles
+from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import FLUSH_RULESET
+from multicast_harness._internal.secrets import HIDDEN, redact_rules
+from multicast_harness._internal.site.firewall import Table
+from multicast_harness._internal.site.host_files import HostFile
+from multicast_harness._internal.workflows.rehearsal.instructions.file_steps import (
+    Loading,
+    changed_files,
+    file_instructions,
+)
+from multicast_harness._internal.workflows.rehearsal.instructions.files import FileChange, quote
+from multicast_harness._internal.workflows.rehearsal.instructions.kernel_checks import lacks, shows
 from multicast_harness._internal.workflows.rehearsal.instructions.model import (
+    CommandKind,
     Commands,
     Instructions,
 )
-from multicast_harness._internal.workflows.rollout.needs.state import SiteState
-from multicast_harness._internal.workflows.rollout.ordering.steps import (
-    Transition,
-)
+from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment
+from multicast_harness._internal.workflows.rollout.ordering.steps import Transition
 
-_FIREWALL_RELOADS = {
-    "pve-firewall": "pve-firewall compile >/dev/null && pve-firewall restart",
-    "firewalld": "firewall-cmd --reload",
+_PROXMOX_FOLDER, _FIREWALLD_FOLDER = "/etc/pve/", "/etc/firewalld/"
+_IPTABLES_TOOLS = ("iptables", "ip6tables")
+_APPENDED_RULE = re.compile(r"(?:\[\d+:\d+\] )?-A (.*)")
+_CHANGING_SET = r"\b(?:dynamic|timeout|meter)\b"
+_FIREWALLD_FOLDERS = {"zones": "zone", "services": "service", "ipsets": "ipset", "policies": "policy"}
+_ZONE_QUERIES = {
+    "service": "{name}",
+    "port": "{port}/{protocol}",
+    "protocol": "{value}",
+    "source": "{address}",
 }
+"""The elements of a zone that firewall-cmd can query, each with the format of its value."""
+_MAX_QUERIES = 4
 
 
 def firewall_instructions(transition: Transition) -> Instructions:
     """Return the instructions for a step that only changes firewalls."""
     found = Instructions()
     before, after = transition.before, transition.after
-    for operation in transition.step.operations:
-        name = operation.device
-        devices = (name or next(iter(before.running), before.setting.nodes[0]),)
-        commands = Commands(devices, tuple(_firewall(before, after, name)))
-        undo = Commands(devices, tuple(_firewall(after, before, name)))
-        found = found.then(Instructions(commands=(commands,), undo=(undo,)))
+    for name in dict.fromkeys(operation.device for operation in transition.step.operations):
+        if name:
+            found = found.then(
+                _node_instructions(name, before.firewalls.get(name), after.firewalls.get(name))
+            )
+        else:
+            quorate = Assessment(before).membership.quorate
+            node = next((node for node in before.setting.nodes if node in quorate), before.setting.nodes[0])
+            found = found.then(_node_instructions(node, before.shared_firewall, after.shared_firewall))
     return found
 
 
-def _firewall(before: SiteState, after: SiteState, node: str) -> Iterator[str]:
-    if node:
-        old, new = before.firewalls.get(node), after.firewalls.get(node)
+def _node_instructions(node: str, old: FirewallFiles | None, new: FirewallFiles | None) -> Instructions:
+    old_files, new_files = (firewall.originals if firewall else () for firewall in (old, new))
+    changes = list(changed_files(old_files, new_files))
+    rules = [change for change in changes if not change.path.startswith((_PROXMOX_FOLDER, _FIREWALLD_FOLDER))]
+    found = Instructions(obstacles=tuple(_uninstalled_tables(node, old, new, changes)))
+    if rules:
+        found = found.then(_rule_instructions(node, rules, old_files, new_files))
+    if firewalld := [change for change in changes if change.path.startswith(_FIREWALLD_FOLDER)]:
+        found = found.then(_firewalld_instructions(node, firewalld))
+    if proxmox := [change for change in changes if change.path.startswith(_PROXMOX_FOLDER)]:
+        found = found.then(_proxmox_instructions(node, proxmox))
+    if changes:
+        return found
+    if found.obstacles:
+        action = f"Change the firewall of {node} by hand."
     else:
-        old, new = before.shared_firewall, after.shared_firewall
-    present = new or old
-    if present is None:
-        yield "# nothing changes, because the input has no firewall files for this step"
+        action = f"Nothing changes, because no firewall file of {node} differs."
+    return replace(found, commands=(Commands((node,), (action,), CommandKind.MANUAL),))
+
+
+def _uninstalled_tables(
+    node: str, old: FirewallFiles | None, new: FirewallFiles | None, changes: Sequence[FileChange]
+) -> Iterator[str]:
+    """Yield an obstacle if the rules of a table differ, although no changed file contains the table."""
+    paths = {change.path for change in changes}
+    # A changed file of a front end or a flush explains any difference between the listings.
+    if any(path.startswith((_PROXMOX_FOLDER, _FIREWALLD_FOLDER)) for path in paths):
         return
-
-    paths = dict(new.files) if new else {}
-    for path, source in paths.items():
-        yield f"# install {source} as {path}" if path else f"# install {source}"
-    old_files = old.files if old else ()
-    for path, source in old_files:
-        if path not in paths:
-            yield f"# remove {path or source}"
-
-    if present.tool in _FIREWALL_RELOADS:
-        yield _FIREWALL_RELOADS[present.tool]
+    versions = [firewall for firewall in (old, new) if firewall is not None]
+    files = [file for firewall in versions for file in firewall.originals if file.path in paths]
+    if any(map(_flushes, files)):
         return
-    if new is not None:
-        yield from _load_rules(new)
-    if old is not None:
-        yield from _unload_tables(old, new)
+    installed = {table.key for file in files for table in file.tables}
+    before, after = (_rules_by_table(firewall.tables if firewall else ()) for firewall in (old, new))
+    for key in sorted({*before, *after} - installed):
+        if before.get(key) != after.get(key):
+            yield (
+                f"the table {' '.join(key)} of {node} changes only in a listing; put both versions of its "
+                f"rule file in {node}/etc/, such as {node}/etc/iptables/rules.v4 or {node}/etc/nftables.conf"
+            )
+            return
 
 
-def _load_rules(firewall: FirewallFiles) -> Iterator[str]:
-    """Yield a command for each rule file, with the tool of the file's address family."""
-    tools = {table.source: table.tool for table in firewall.tables}
-    for path, source in firewall.files:
-        tool = tools[source]
-        loader = "nft -f" if tool == "nft" else f"{tool}-restore <"
-        yield f"{loader} {shlex.quote(path or source)}"
+def _rules_by_table(tables: Sequence[Table]) -> dict[tuple[str, str], list[str]]:
+    words: dict[tuple[str, str], list[str]] = {}
+    for table in tables:
+        words.setdefault(table.key, []).extend(table.text.split())
+    return words
 
 
-def _unload_tables(old: FirewallFiles, new: FirewallFiles | None) -> Iterator[str]:
-    """Yield the commands that remove the tables which only ``old`` has. The host may have further tables."""
-    remaining = {(table.tool, table.key) for table in new.tables} if new else set()
-    for table in old.tables:
-        if (table.tool, table.key) in remaining:
+def _recorded(command: str, listing: str, record: str) -> tuple[str, list[str]]:
+    """Return a command that also records the loaded rules, and the check that compares them."""
+    check = [
+        f"{listing} | cmp -s - {record} ||",
+        '  { echo "the loaded rules are not those of the new files" >&2; false; }',
+    ]
+    return f"{command}; {listing} > {record}", check
+
+
+# --- Proxmox VE and firewalld -------------------------------------------------------------------------------
+
+
+def _proxmox_instructions(node: str, changes: Sequence[FileChange]) -> Instructions:
+    # The daemon reads the files every 10 s. Its status ends in "(pending changes)" until it has applied them.
+    loading = Loading(
+        after=["sleep 11  # pve-firewall applies the files every 10 s"],
+        probe="command -v pve-firewall",
+    )
+    checks = [lacks("(pending changes)", "pve-firewall status")]
+    return file_instructions(node, changes, loading, loading, checks)
+
+
+def _firewalld_instructions(node: str, changes: Sequence[FileChange]) -> Instructions:
+    listings, queries = [], []
+    for change in changes:
+        folder, name = posixpath.split(change.path.removeprefix(_FIREWALLD_FOLDER).removesuffix(".xml"))
+        if folder in _FIREWALLD_FOLDERS:
+            # Without its file, an object returns to its default or no longer exists.
+            listings.append(f"firewall-cmd --info-{_FIREWALLD_FOLDERS[folder]}={quote(name)} 2>&1 || true")
+        elif name == "direct":
+            listings.append("firewall-cmd --direct --get-all-rules")
+        else:
+            listings.append("firewall-cmd --get-default-zone")
+        if folder == "zones" and change.new is not None:
+            queries += _zone_queries(change, name)
+    # NetworkManager assigns interfaces to zones at any time.
+    listing = f"{{ {'; '.join(dict.fromkeys(listings))}; }} | sed '/ interfaces:/d; s/ (active)//'"
+    reload, comparison = _recorded("firewall-cmd --reload", listing, f"{changes[0].backup}/loaded")
+    probe = "firewall-cmd --state"
+    forward = Loading(probe=probe, after=["firewall-cmd --check-config", reload])
+    backward = Loading(probe=probe, after=["firewall-cmd --reload"])
+    return file_instructions(node, changes, forward, backward, [*queries[:_MAX_QUERIES], *comparison])
+
+
+def _zone_queries(change: FileChange, zone: str) -> Iterator[str]:
+    old, new = (_zone_entries(text) for text in (change.old, change.new))
+    for entry in sorted(old ^ new):
+        yield shows("yes" if entry in new else "no", f"firewall-cmd --zone={quote(zone)} --query-{entry}")
+
+
+def _zone_entries(text: str | None) -> set[str]:
+    entries = set()
+    with suppress(InvalidFileError):
+        for element in parse_file(ConfigFile("", "", text or "")).all(*_ZONE_QUERIES):
+            with suppress(KeyError):  # A source may be a MAC address or an IP set.
+                value = _ZONE_QUERIES[element.tag].format_map(element.attributes)
+                entries.add(f"{element.tag}={quote(value)}")
+    return entries
+
+
+# --- nftables and iptables ----------------------------------------------------------------------------------
+
+
+def _rule_instructions(
+    node: str, changes: Sequence[FileChange], old: Sequence[HostFile], new: Sequence[HostFile]
+) -> Instructions:
+    paths = {change.path for change in changes}
+    staged = {change.path: f"{change.backup}/new" for change in changes}
+    was, now = _files_to_load(old, new, paths), _files_to_load(new, old, paths)
+    validation, loads, checks = [], [], []
+    for tool in ("nft", *_IPTABLES_TOOLS):
+        tool_was, tool_now = _of_tool(was, tool), _of_tool(now, tool)
+        commands = _load_commands(tool, tool_was, tool_now, {})
+        if not commands:
             continue
-        family, name = map(shlex.quote, table.key)
-        if table.tool == "nft":
-            # A new file that begins with "flush ruleset" has already deleted the table.
-            yield f"nft add table {family} {name} && nft delete table {family} {name}"
-            continue
+        validation += _load_commands(tool, tool_was, tool_now, staged)
+        record = f"{changes[0].backup}/loaded-{tool}"
+        commands[-1], comparison = _recorded(commands[-1], _listing(tool, tool_was, tool_now), record)
+        loads += commands
+        checks += [*_rule_queries(tool, tool_was, tool_now)[:_MAX_QUERIES], *comparison]
+    unloads = []
+    for tool in ("nft", *_IPTABLES_TOOLS):
+        unloads += _load_commands(tool, _of_tool(now, tool), _of_tool(was, tool), {})
+    return file_instructions(
+        node, changes, Loading(before=validation, after=loads), Loading(after=unloads), checks
+    )
+
+
+def _flushes(file: HostFile) -> bool:
+    return any(map(FLUSH_RULESET.fullmatch, file.settings))
+
+
+def _files_to_load(files: Sequence[HostFile], others: Sequence[HostFile], paths: set[str]) -> list[HostFile]:
+    """Return the changed rule files of a version, and the files whose rules these would delete."""
+    changed = [file for file in (*files, *others) if file.path in paths]
+    keys = {table.key for file in changed for table in file.tables}
+    is_flushed = any(map(_flushes, changed))
+    selected = []
+    for file in files:
+        shares_table = any(table.key in keys for table in file.tables)
+        if file.path in paths or shares_table or (is_flushed and file.tables):
+            selected.append(file)
+    return sorted(selected, key=lambda file: not _flushes(file))
+
+
+def _of_tool(files: Sequence[HostFile], tool: str) -> list[HostFile]:
+    selected = []
+    for file in files:
+        tools = {table.tool for table in file.tables}
+        if tool in tools or (tool == "nft" and _flushes(file)):
+            selected.append(file)
+    return selected
+
+
+def _tables(files: Sequence[HostFile]) -> dict[tuple[str, str], Table]:
+    return {table.key: table for file in files for table in file.tables}
+
+
+def _program(tool: str, files: Sequence[HostFile]) -> str:
+    return f"{tool}-legacy" if any(table.is_legacy for table in _tables(files).values()) else tool
+
+
+def _load_commands(
+    tool: str, old: Sequence[HostFile], new: Sequence[HostFile], staged: dict[str, str]
+) -> list[str]:
+    """Return the commands that replace the rules of some files, or that test their ``staged`` copies."""
+    paths = [quote(staged.get(file.path, file.path)) for file in new]
+    if tool == "nft":
+        return _nft_commands(old, new, paths, "nft -c -f" if staged else "nft -f")
+    program = _program(tool, [*old, *new])
+    if staged:
+        return [f"{program}-restore --test < {path}" for path in paths]
+    commands = [f"{program}-restore < {path}" for path in paths]
+    for key, table in _tables(old).items():
+        remaining = _tables(new).get(key)
+        command = f"{program} -t {quote(key[1])}"
         # The policies come first, because a chain that drops by default would drop everything once flushed.
-        for chain_name, chain in table.chains.items():
-            if chain.hook:
-                yield f"{table.tool} -t {name} -P {shlex.quote(chain_name)} ACCEPT"
-        yield f"{table.tool} -t {name} -F"
-        yield f"{table.tool} -t {name} -X"
+        for name, chain in table.chains.items():
+            if (
+                chain.hook
+                and not chain.accepts
+                and not (remaining and remaining.matching(f"^(?::|-P ){name} "))
+            ):
+                commands.append(f"{command} -P {quote(name)} ACCEPT")
+        if remaining is None:
+            commands += (f"{command} -F", f"{command} -X")
+    return commands
+
+
+def _nft_commands(
+    old: Sequence[HostFile], new: Sequence[HostFile], paths: Sequence[str], loader: str
+) -> list[str]:
+    """Return one transaction that deletes the tables of both versions, because nft appends to a chain."""
+    if len(new) == 1 and _flushes(new[0]):
+        return [f"{loader} {paths[0]}"]
+    parts = []
+    for family, name in _tables([*old, *new]):
+        parts.append(f"echo {quote(f'add table {family} {name}; delete table {family} {name}')}")
+    parts += (f"cat {path}; echo" for path in paths)
+    return [f"{{ {'; '.join(parts)}; }} | {loader} -"] if parts else []
+
+
+def _listing(tool: str, old: Sequence[HostFile], new: Sequence[HostFile]) -> str:
+    """Return a command that lists the tables of both versions, without counters and dynamic entries."""
+    tables = _tables([*old, *new])
+    if tool != "nft":
+        commands = [f"{_program(tool, [*old, *new])} -t {quote(name)} -S" for _, name in tables]
+        return f"{{ {'; '.join(commands)}; }} | sed /PVEFW-/d"
+    options = "-st" if any(table.matching(_CHANGING_SET) for table in tables.values()) else "-s"
+    commands = [f"nft {options} list table {quote(family)} {quote(name)} || true" for family, name in tables]
+    return f"{{ {'; '.join(commands or ['nft list tables'])}; }} 2>&1"
+
+
+def _rule_queries(tool: str, old: Sequence[HostFile], new: Sequence[HostFile]) -> list[str]:
+    """Return the checks that iptables has the added rules. A removed rule may remain in another spelling."""
+    if tool == "nft":
+        return []
+    known = set(_appended_rules(old))
+    return [f"{_program(tool, new)} {rule}" for rule in _appended_rules(new) if rule not in known]
+
+
+def _appended_rules(files: Sequence[HostFile]) -> list[str]:
+    """Return the arguments that test for each rule. Rules with free text are omitted."""
+    rules = []
+    for (_, name), table in _tables(files).items():
+        for rule in table.rules:
+            match = _APPENDED_RULE.fullmatch(rule.text.strip())
+            if match and HIDDEN not in redact_rules(rule.text):
+                with suppress(ValueError):
+                    rules.append(f"-t {quote(name)} -C {' '.join(map(quote, shlex.split(match[1])))}")
+    return rules

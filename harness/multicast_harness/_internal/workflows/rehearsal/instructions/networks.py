@@ -2,82 +2,177 @@
 
 from __future__ import annotations
 
-import shlex
-from collections.abc import Iterator, Sequence
+import re
+from collections.abc import Iterator
+from dataclasses import replace
 
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
+from multicast_harness._internal.site.cluster import Program
+from multicast_harness._internal.site.devices import Device
+from multicast_harness._internal.site.host_files import HOSTS_FILE
+from multicast_harness._internal.text import join_names
+from multicast_harness._internal.workflows.rehearsal.instructions import activation
+from multicast_harness._internal.workflows.rehearsal.instructions.file_steps import (
+    Loading,
+    changed_files,
+    file_instructions,
+)
+from multicast_harness._internal.workflows.rehearsal.instructions.files import PRIVATE_MODE, FileChange
+from multicast_harness._internal.workflows.rehearsal.instructions.kernel_checks import (
+    kernel_checks,
+    shows,
+    with_functions,
+)
+from multicast_harness._internal.workflows.rehearsal.instructions.kernel_state import NetworkChange
 from multicast_harness._internal.workflows.rehearsal.instructions.model import (
+    CommandKind,
     Commands,
     Instructions,
 )
-from multicast_harness._internal.workflows.rollout.line_diff import changed_settings
-from multicast_harness._internal.workflows.rollout.ordering.steps import (
-    Transition,
-)
+from multicast_harness._internal.workflows.rollout.needs.state import SiteState
+from multicast_harness._internal.workflows.rollout.ordering.steps import Transition
 
-_NETWORK_RELOADS = {"ifupdown2": "ifreload -a", "netplan": "netplan apply", "networkd": "networkctl reload"}
-"""The command that activates all files of a host, by a part of the platform's name."""
+_TOOLS = (
+    (re.compile(r"/etc/network/interfaces(?:\.d/[^/]+)?"), activation.ifupdown),
+    (re.compile(r"/\w+/NetworkManager/system-connections/[^/]+"), activation.network_manager),
+    (re.compile(r"/etc/sysconfig/network-scripts/ifcfg-[^/]+"), activation.network_manager),
+    (re.compile(r"/etc/sysconfig/network/ifcfg-[^/]+"), activation.wicked),
+    (re.compile(r"/\w+/netplan/[^/]+\.yaml"), activation.netplan),
+    (re.compile(r"/\w+/systemd/network/[^/]+\.(?:network|netdev)(?:\.d/[^/]+)?"), activation.networkd),
+)
+"""The usual tool for each kind of file."""
+_PRIVATE_FILE = re.compile(r"/system-connections/|/netplan/")
+_UNMANAGED = re.compile(r"NM_CONTROLLED=\W?(?:no|false)", re.IGNORECASE)
 
 
 def network_instructions(transition: Transition) -> Instructions:
     """Return the instructions for a step that only changes the networks of hosts."""
     found = Instructions()
-    before, after = transition.before, transition.after
-    for operation in transition.step.operations:
-        name = operation.device
-        devices = (name or next(iter(before.running), before.setting.nodes[0]),)
-        commands = Commands(
-            devices,
-            tuple(
-                _network(before.hosts.get(name), after.hosts.get(name), is_proxmox=before.setting.is_proxmox)
-            ),
-        )
-        undo = Commands(
-            devices,
-            tuple(
-                _network(after.hosts.get(name), before.hosts.get(name), is_proxmox=after.setting.is_proxmox)
-            ),
-        )
-        found = found.then(Instructions(commands=(commands,), undo=(undo,)))
+    for name in dict.fromkeys(operation.device for operation in transition.step.operations):
+        old, new = transition.before.hosts.get(name), transition.after.hosts[name]
+        if old is None:
+            found = found.then(_new_host(new))
+        elif old is not new:
+            found = found.then(_changed_host(NetworkChange(old, new), transition.before))
     return found
 
 
-def _network(old: Host | None, new: Host | None, *, is_proxmox: bool) -> list[str]:
-    if new is None:
-        return []
-    if new.configuration is None:
-        return [f"# configure these addresses: {', '.join(str(own.value) for own in new.addresses)}"]
-    changes = changed_settings(old.configuration, new.configuration) if old and old.configuration else []
-    lines = [
-        f"# install {new.configuration.ledger.source}{', which makes these changes:' if changes else ''}"
-    ]
-    for change in changes:
-        place = f"{change.setting.subjects[0]}: " if change.setting.subjects else ""
-        lines.append(f"#   {'-' if change.kind == 'removed' else '+'} {place}{change.text}")
-    changed = {name for change in changes for name in change.setting.subjects}
-    names = [name for name in new.tracer.interfaces if name in changed or not changes]
-    return [
-        *lines,
-        *_activation(old, new, "ifupdown2" if is_proxmox else new.configuration.platform.name, names),
-    ]
-
-
-def _activation(old: Host | None, new: Host, platform: str, changed: Sequence[str]) -> Iterator[str]:
-    """Yield the commands that activate a host's files, and leave its other interfaces alone."""
-    known = old.tracer.interfaces if old else {}
-    if reload := next((line for part, line in _NETWORK_RELOADS.items() if part in platform), ""):
-        yield reload
-    elif "ifupdown" in platform:
-        yield from (f"ifdown --force {shlex.quote(name)}" for name in reversed(changed) if name in known)
-        yield from (f"ifup {shlex.quote(name)}" for name in changed)
+def _new_host(host: Host) -> Instructions:
+    """Return the instructions for a host that is not part of the site yet, and has no files to replace."""
+    names = [file.name for file in host.files]
+    if names:
+        action = f"Install {host.name} with the network configuration in {join_names(names)}."
     else:
-        yield "nmcli connection reload"
-        for name in changed:
-            # Only a new interface, port or bonding mode needs the link to restart.
-            was, now = known.get(name), new.tracer.interfaces[name]
-            is_same = (
-                old and was and was.master == now.master and old.uplinks.get(name) == new.uplinks.get(name)
+        action = f"Install {host.name} with the addresses {_addresses(host)}."
+    unconfigured = Host(name=host.name, device=Device(platform=host.device.platform))
+    return Instructions(
+        commands=(Commands((host.name,), (action,), CommandKind.MANUAL),),
+        checks=_checks_without_files(NetworkChange(unconfigured, host)),
+        undo=(Commands((host.name,), (f"Disconnect {host.name} from the network.",), CommandKind.MANUAL),),
+    )
+
+
+def _changed_host(change: NetworkChange, state: SiteState) -> Instructions:
+    old, new = change.before, change.after
+    changes, obstacles = _file_changes(old, new)
+    tools = {_tool(each.path, change, state) for each in changes if each.path != HOSTS_FILE}
+    if len(tools) > 1:
+        obstacles.append(
+            f"{new.name} changes the files of several network tools, which the runbook cannot order"
+        )
+    if not tools and not obstacles and any(kernel_checks(change)):
+        if new.name not in state.setting.nodes and new.configuration is None:
+            return _by_hand(change)  # A server outside the cluster has another owner.
+        obstacles.append(
+            f"the network of {new.name} changes, but the input does not contain both versions of its files; "
+            f"put them in {new.name}/etc/"
+        )
+    if obstacles:
+        return replace(_by_hand(change), obstacles=tuple(obstacles))
+    if not changes:
+        return Instructions()
+    forward = backward = Loading()
+    if tools:
+        (tool,) = tools
+        paths = {each.path for each in changes}
+        forward = _loading(tool, change, paths)
+        backward = _loading(tool, NetworkChange(new, old), paths)
+    return file_instructions(new.name, changes, forward, backward, list(kernel_checks(change)))
+
+
+def _file_changes(old: Host, new: Host) -> tuple[list[FileChange], list[str]]:
+    """Return the changes that a step can install, and the reasons why it cannot install the others."""
+    obstacles = []
+    unplaced = [[file for file in host.files if not file.path] for host in (old, new)]
+    if [file.settings for file in unplaced[0]] != [file.settings for file in unplaced[1]]:
+        name = (unplaced[1] or unplaced[0])[0].name
+        obstacles.append(
+            f"the path of {name} on {new.name} is unknown; put each file in its place in {new.name}/etc/"
+        )
+    changes = []
+    for change in changed_files(old.files, new.files):
+        if any(pattern.fullmatch(change.path) for pattern, _ in _TOOLS):
+            is_private = _PRIVATE_FILE.search(change.path)
+            changes.append(replace(change, mode=PRIVATE_MODE) if is_private else change)
+        elif change.path != HOSTS_FILE:
+            obstacles.append(
+                f"{change.path} of {new.name} changes, but the runbook cannot activate this file"
             )
-            yield f"nmcli {'device reapply' if is_same else 'connection up ifname'} {shlex.quote(name)}"
-        removed = (name for name, found in known.items() if found.kind and name not in new.tracer.interfaces)
-        yield from (f"nmcli device delete {shlex.quote(name)}" for name in removed)
+        elif change.old is not None and change.new is not None:  # Every host has this file.
+            changes.append(change)
+    return changes, obstacles
+
+
+def _tool(path: str, change: NetworkChange, state: SiteState) -> activation.Tool:
+    tool = next(tool for pattern, tool in _TOOLS if pattern.fullmatch(path))
+    is_old_system = state.config.program is Program.CMAN
+    hosts = (change.before, change.after)
+    if tool is activation.ifupdown and not is_old_system:
+        # The fencing policy may be a guess, so a host of Proxmox VE must also have one of its bridges.
+        has_vmbr = any(name.startswith("vmbr") for host in hosts for name in host.device.bridges)
+        has_new_syntax = any(host.device.platform.endswith("ifupdown2") for host in hosts)
+        if has_new_syntax or (state.setting.is_proxmox and has_vmbr):
+            return activation.ifupdown2
+    if "/network-scripts/" in path:
+        settings = (
+            line for host in hosts for file in host.files if file.path == path for line in file.settings
+        )
+        if is_old_system or any(map(_UNMANAGED.match, settings)):
+            return activation.network_scripts
+    return tool
+
+
+def _loading(tool: activation.Tool, change: NetworkChange, paths: set[str]) -> Loading:
+    files = [file for file in change.after.files if file.path in paths]
+    commands = tool(change, files)
+    guards = list(activation.guest_guards(change))
+    notes = ("The commands stop if a bridge that they remove still has guests.",) if guards else ()
+    return Loading(
+        probe=commands.probe, guards=guards, before=commands.before, after=commands.after, notes=notes
+    )
+
+
+def _by_hand(change: NetworkChange) -> Instructions:
+    def block(host: Host) -> tuple[Commands, ...]:
+        action = f"Configure the network of {host.name} with the addresses {_addresses(host)}."
+        return (Commands((host.name,), (action,), CommandKind.MANUAL),)
+
+    return Instructions(
+        commands=block(change.after), checks=_checks_without_files(change), undo=block(change.before)
+    )
+
+
+def _checks_without_files(change: NetworkChange) -> tuple[Commands, ...]:
+    host = change.after
+    checks = kernel_checks(change) if host.configuration else _address_checks(host)
+    return (Commands((host.name,), tuple(with_functions(checks))),)
+
+
+def _address_checks(stand_in: Host) -> Iterator[str]:
+    """Yield the checks for a host whose interfaces have unknown names."""
+    for own in stand_in.addresses:
+        yield shows("valid_lft", f"ip address show to {own.value.ip} up")
+
+
+def _addresses(host: Host) -> str:
+    return join_names([str(own.value) for own in host.addresses])

@@ -18,6 +18,7 @@ from multicast_harness._internal.ingest.draft.site_network.hosts import Host, cr
 from multicast_harness._internal.ingest.draft.site_network.meshes import find_direct_cables
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.ingest.draft.site_network.wiring import Card, Wiring
+from multicast_harness._internal.ingest.host_files import find_host_files
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.node_firewalls import SiteFirewalls
 from multicast_harness._internal.net.wire.membership import Address
@@ -25,6 +26,7 @@ from multicast_harness._internal.site.attachments import FrameTracer
 from multicast_harness._internal.site.cluster import ClusterConfig, Program
 from multicast_harness._internal.site.descriptions import link_labels
 from multicast_harness._internal.site.devices import STANDARD_MTU
+from multicast_harness._internal.site.host_files import HostFile
 from multicast_harness._internal.site.hosts import HostRoute
 from multicast_harness._internal.site.names import base_name, match_device_name, to_scenario_name
 from multicast_harness._internal.text import abbreviate
@@ -219,6 +221,7 @@ class _Resolver:
                     inactive_interfaces(configuration, before or (None if index else configuration))
                 ),
                 named_address=parse_address(named.get(name.lower(), "")) if name in self._nodes else None,
+                files=self._host_files(index, name, configuration),
             )
             if before is not None:
                 for was, now in renamed_cards(FrameTracer(before.device), hosts[name].tracer).items():
@@ -236,6 +239,14 @@ class _Resolver:
             hosts[node] = self._stand_in_node(node, config, wiring, subnets)
         wiring.connect_remaining(list(hosts.values()))
         return {**old, **hosts}
+
+    def _host_files(self, index: int, name: str, configuration: Configuration) -> tuple[HostFile, ...]:
+        """Return the files of a host from the version that contains its configuration."""
+        # The versions share an unchanged configuration, but may differ in the host's other files.
+        for version in (index, *range(len(self._sites))):
+            if self._configurations[version].get(name) is configuration:
+                return find_host_files(self._sites[version], configuration)
+        return ()
 
     def _stand_in_node(
         self, node: str, config: ClusterConfig, wiring: Wiring, known: Sequence[IPv4Interface | IPv6Interface]

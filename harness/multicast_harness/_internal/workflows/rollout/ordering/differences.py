@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.site.devices import Port, vlan_subject
+from multicast_harness._internal.site.host_files import files_differ
 from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
 from multicast_harness._internal.workflows.rollout.line_diff import changed_settings
 from multicast_harness._internal.workflows.rollout.needs.state import SiteState
@@ -23,6 +24,8 @@ def _host_differs(old: Host, new: Host) -> bool:
     if old is new:
         return False
     if (old.addresses, old.down, old.named_address) != (new.addresses, new.down, new.named_address):
+        return True
+    if files_differ(old.files, new.files):
         return True
     if old.configuration is None or new.configuration is None or old.configuration is new.configuration:
         return False

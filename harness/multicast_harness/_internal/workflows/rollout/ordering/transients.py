@@ -13,6 +13,8 @@ from multicast_harness._internal.workflows.rollout.ordering.steps import Transit
 
 LINK_RESTART_S = 2.0
 """The assumed time for which a card has no carrier after it gets another bond, bridge, MTU or cable."""
+BOND_RESTART_DEFAULTS = {"lacp_rate": "slow", "xmit_hash_policy": "layer2", "min_links": 0}
+"""The options for which ifupdown2 takes a Linux bond down, as it does for its mode, with their defaults."""
 _NEGOTIATION_S = 3.0
 """The time that LACP needs to bring up a LAG."""
 
@@ -69,7 +71,7 @@ def _restarts(before: SiteState, after: SiteState, card: Card) -> bool:
 
 
 def restarts_link(before: SiteState, after: SiteState, card: Card) -> bool:
-    """Return whether a card gets another cable, LAG, bond, bridge or MTU, which interrupts its link."""
+    """Return whether a card gets another cable, LAG, bond, bridge or MTU, or whether its bond restarts."""
     cable = after.cables[card]
     if before.cables[card] != cable:
         return True
@@ -93,3 +95,5 @@ def _role(host: Host, card: str) -> Iterator[Hashable]:
         name = next(iter(host.tracer.masters(name)), "")
         bond = host.device.lags.get(name)
         yield name, bond and bond.bundling
+        if bond is not None and not host.tracer.interfaces[name].is_ovs_bond:
+            yield from (bond.settings.get(key, default) for key, default in BOND_RESTART_DEFAULTS.items())

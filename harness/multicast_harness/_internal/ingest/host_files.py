@@ -1,0 +1,107 @@
+"""Find the files behind the network configuration of a host, and their paths on that host."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.ingest.bundles.catalogue import has_network_settings
+from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
+from multicast_harness._internal.ingest.bundles.names import base_name
+from multicast_harness._internal.ingest.bundles.service_files import all_files
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
+from multicast_harness._internal.ingest.configs.linux.file_splitting import split_host_files
+from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.file_parser import InputFile
+from multicast_harness._internal.ingest.host_inputs import RunningState, network_files
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.ingest.outputs.base.text import numbered_lines
+from multicast_harness._internal.ingest.service_inputs import read_text
+from multicast_harness._internal.site.host_files import HOSTS_FILE, HostFile
+
+_USUAL_FOLDERS = {
+    "/etc/network/interfaces.d": re.compile(r"/interfaces\.d/([^/]+)$"),
+    "/etc/NetworkManager/system-connections": re.compile(
+        r"((?<=/system-connections/)[^/]+|[^/]+\.nmconnection)$"
+    ),
+    "/etc/sysconfig/network-scripts": re.compile(r"(?:^|/)(ifcfg-[^/]+)$"),
+    "/etc/netplan": re.compile(r"(?:/netplan/|(?:^|/)(?=\d+-))([^/]+\.yaml)$"),
+    "/etc/systemd/network": re.compile(r"([^/]+\.(?:network|netdev)(?:\.d/[^/]+\.conf)?)$"),
+}
+"""The folder of each kind of loose file, and a pattern that finds the file's name within that folder."""
+_SUSE_SETTING = re.compile(r"^STARTMODE=", re.MULTILINE)
+_FIRST_SETTING = re.compile(r"^(?:\[connection\]|\[Match\]|DEVICE=|network:)", re.MULTILINE)
+"""Matches a line that occurs only once in a file, so that a repetition shows several files."""
+_OTHER_NETWORK_FILE = re.compile(
+    r"/etc/(?:(?:network|NetworkManager|iproute2|systemd/network|udev/rules\.d|mod[\w-]+\.d|sysctl\.d)/.+"
+    r"|sysconfig/network.*|sysctl\.conf|modules|rc(?:\.d/rc)?\.local)"
+)
+"""Matches the settings of a host's network. The cluster software and the firewalls have separate steps."""
+
+
+def find_host_files(site: Site, configuration: Configuration) -> tuple[HostFile, ...]:
+    """Return the files that configure a host's interfaces, and its other network settings."""
+    file = next((file for file in site.files if file.member.name == configuration.ledger.source), None)
+    if file is None:
+        return ()
+    member = file.member
+    if isinstance(member, RunningState):
+        own = network_files([other for other in site.inputs.members if other.host == member.host])
+        found = [HostFile(path=part.path, name=part.name, text=read_text(part)) for part in own]
+    elif isinstance(member, NetworkFiles):
+        found = [_network_file(part, file, configuration) for part in member.parts]
+    else:
+        found = [_network_file(member, file, configuration)]
+    paths = {each.path for each in found}
+    return (*found, *(other for other in _other_files(site, member.host) if other.path not in paths))
+
+
+def path_in_tree(member: Member) -> str:
+    """Return the path of a file on its host, if its origin or its folders show it."""
+    _, folder, rest = f"/{member.name}".rpartition("/etc/")
+    return member.path or (folder + rest if folder else "")
+
+
+def _network_file(member: Member, file: InputFile, configuration: Configuration) -> HostFile:
+    text = read_text(member)
+    path = path_in_tree(member)
+    if not path and not file.output_lines and _is_one_file(text):
+        path = _usual_path(member.name, text, configuration)
+    interface = _first_interface(member, file.member, configuration.ledger)
+    return HostFile(path=path, name=member.name, text=text, interface=interface)
+
+
+def _is_one_file(text: str) -> bool:
+    """Return whether a text has neither prompts nor headings, and only one format."""
+    ledger = LineCoverage(source="", lines=numbered_lines(text))
+    parts = list(split_host_files(ledger, ""))
+    content = {line.number for part in parts for line in part.lines}
+    has_prompt = any(line.number not in content and not line.text.startswith("#") for line in ledger.lines)
+    kinds = {part.kind for part in parts if part.kind}
+    return not has_prompt and len(kinds) <= 1 and len(_FIRST_SETTING.findall(text)) <= 1
+
+
+def _usual_path(name: str, text: str, configuration: Configuration) -> str:
+    for folder, pattern in _USUAL_FOLDERS.items():
+        if match := pattern.search(name):
+            is_suse = base_name(name).startswith("ifcfg-") and _SUSE_SETTING.search(text)
+            return f"{'/etc/sysconfig/network' if is_suse else folder}/{match[1]}"
+    return "/etc/network/interfaces" if "ifupdown" in configuration.platform.name else ""
+
+
+def _first_interface(part: Member, whole: Member, ledger: LineCoverage) -> str:
+    for line in ledger.lines:
+        is_own = not isinstance(whole, NetworkFiles) or whole.locate(line.number)[0] == part.name
+        if is_own and ledger.subjects(line):
+            return ledger.subjects(line)[0]
+    return ""
+
+
+def _other_files(site: Site, host: str) -> Iterator[HostFile]:
+    for member in all_files(site.inputs):
+        if not host or member.host != host:
+            continue
+        path = path_in_tree(member)
+        if path == HOSTS_FILE or (_OTHER_NETWORK_FILE.fullmatch(path) and has_network_settings(path, "")):
+            yield HostFile(path=path, name=member.name, text=read_text(member))

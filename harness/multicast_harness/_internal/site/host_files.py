@@ -1,0 +1,45 @@
+"""The configuration files of a host, with their paths on that host."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+
+from multicast_harness._internal.site.firewall import Table
+
+HOSTS_FILE = "/etc/hosts"
+
+
+@dataclass(frozen=True, eq=False, kw_only=True)
+class HostFile:
+    """A file of a host. ``name`` is its name in the input, and ``text`` may contain secrets.
+
+    ``path`` is empty if the input does not show which file of the host this is.
+    """
+
+    path: str
+    name: str
+    text: str = field(repr=False)
+    interface: str = ""
+    """The first interface that a network file configures."""
+    tables: tuple[Table, ...] = field(default=(), repr=False)
+    """The tables in a file of firewall rules."""
+
+    @cached_property
+    def settings(self) -> tuple[str, ...]:
+        """The lines that are neither blank nor comments, without repeated blanks."""
+        lines = (" ".join(line.split()) for line in self.text.split("\n"))
+        return tuple(line for line in lines if line and not line.startswith(("#", ";")))
+
+
+def files_differ(old: Sequence[HostFile], new: Sequence[HostFile]) -> bool:
+    """Return whether two versions of a host differ in any setting of their files.
+
+    Every host has an /etc/hosts, so that file is compared only if both versions contain it.
+    """
+    before, after = ({file.path: file.settings for file in files} for files in (old, new))
+    if HOSTS_FILE not in before.keys() & after.keys():
+        before.pop(HOSTS_FILE, None)
+        after.pop(HOSTS_FILE, None)
+    return before != after

@@ -1,0 +1,296 @@
+"""The commands with which each network tool takes the kernel from one configuration to the next.
+
+No tool applies every change when it reloads its files, so ``ip`` commands do the remainder. All commands can
+be repeated after an interrupted attempt.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from dataclasses import dataclass, field
+
+from multicast_harness._internal.site.devices import STANDARD_MTU
+from multicast_harness._internal.site.host_files import HostFile
+from multicast_harness._internal.site.hosts import BRIDGE_PORT, HostRoute
+from multicast_harness._internal.workflows.rehearsal.instructions.files import quote
+from multicast_harness._internal.workflows.rehearsal.instructions.kernel_state import (
+    BOND_RESTART_OPTIONS,
+    Interface,
+    NetworkChange,
+    started_interfaces,
+)
+
+_IF_PRESENT = "2>/dev/null || true"
+_SETTLING = "sleep 3  # networkd configures the links in the background"
+_PROFILE_ORDER = ("bridge", "bond", "")
+"""A port needs its master, and all other kinds of interface need their parent."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Activation:
+    """The commands that precede the installation of the files, and those that follow it.
+
+    ``probe`` fails unless the host uses the tool.
+    """
+
+    probe: str
+    before: list[str] = field(default_factory=list)
+    after: list[str]
+
+
+Tool = Callable[[NetworkChange, Sequence[HostFile]], Activation]
+"""Returns the activation for a change, given the new versions of the changed files."""
+
+
+def ifupdown2(change: NetworkChange, _files: Sequence[HostFile]) -> Activation:
+    """Reload the files. The builds of ifupdown2 disagree about a changed VLAN, so delete it first."""
+    # The reload skips the interfaces that have no "auto" line.
+    automatic = started_interfaces(change.after, "auto")
+    skipped = []
+    for name, now in change.new.items():
+        if (
+            name not in automatic
+            and now.is_declared
+            and (now != change.previous(name) or name in change.opaque)
+        ):
+            skipped.append(name)
+    after = [
+        *_deletions(change, change.recreated),
+        *_withdrawals(change),
+        "ifreload -a",
+        *(f"ifup {quote(name)}" for name in skipped),
+        *_link_settings(change),
+    ]
+    return Activation(probe="command -v ifreload", after=after)
+
+
+def ifupdown(change: NetworkChange, _files: Sequence[HostFile]) -> Activation:
+    """Use only the commands that both ifupdown and ifupdown2 have."""
+    return _restart_and_adjust(change, " --force")
+
+
+def network_scripts(change: NetworkChange, _files: Sequence[HostFile]) -> Activation:
+    """Use the ifup and ifdown of Red Hat's network scripts."""
+    return _restart_and_adjust(change, "")
+
+
+def wicked(change: NetworkChange, _files: Sequence[HostFile]) -> Activation:
+    """Reload the changed ifcfg files of SUSE."""
+    return _reload(change, "command -v wicked", ["wicked ifreload all"])
+
+
+def netplan(change: NetworkChange, _files: Sequence[HostFile]) -> Activation:
+    """Apply the files of netplan, which neither removes nor changes an existing virtual device."""
+    return _reload(change, "command -v netplan", ["netplan apply", _SETTLING])
+
+
+def networkd(change: NetworkChange, _files: Sequence[HostFile]) -> Activation:
+    """Reload the files of systemd-networkd, which neither removes nor changes an existing virtual device."""
+    rebuilt = change.with_upper_vlans(change.recreated | change.restarted_bonds)
+    # A lower interface creates its VLAN interfaces, and joins its master, only when it is configured.
+    lower = []
+    for name, now in change.new.items():
+        is_parent = any(change.new[upper].parent == name for upper in rebuilt)
+        if name not in rebuilt and (is_parent or now.master in rebuilt):
+            lower.append(quote(name))
+    reconfiguration = [f"networkctl reconfigure {' '.join(lower)}"] if lower else []
+    return _reload(change, "command -v networkctl", ["networkctl reload", *reconfiguration, _SETTLING])
+
+
+def network_manager(change: NetworkChange, files: Sequence[HostFile]) -> Activation:
+    """Reapply each changed profile, or activate it again if NetworkManager cannot change it in place."""
+    profiles = {file.interface: quote(file.path) for file in reversed(change.after.files) if file.interface}
+    edited = {file.interface for file in files}
+    known = {file.path for file in change.before.files}
+    restarted = change.recreated | change.restarted_bonds
+    restarted |= {file.interface for file in files if file.path not in known}
+    for name, now in change.new.items():
+        if name not in change.old or now.master != change.old[name].master:
+            restarted.add(name)
+    # A master releases its ports when it is activated again.
+    restarted |= {name for name, now in change.new.items() if now.master in restarted}
+
+    lines = ["nmcli connection reload"]
+    disabled = [profiles[was.name] for was in change.removed if was.name in profiles]
+    lines += (f"nmcli connection down filename {path} {_IF_PRESENT}" for path in disabled)
+    lines += _deletions(change, ())
+    lines += (f"nmcli device delete {quote(name)} {_IF_PRESENT}" for name in sorted(change.recreated))
+    live_bridges = []
+    for now in sorted(change.new.values(), key=_profile_rank):
+        if now.name not in profiles:
+            continue
+        up = f"nmcli connection up filename {profiles[now.name]}"
+        reapply = f"nmcli device reapply {quote(now.name)}"
+        if now.name in restarted:
+            lines.append(up)
+        elif now.kind == "bridge" and change.changed_options(now.name) and now.name not in change.opaque:
+            # Older versions cannot reapply these options, and a new activation would detach the guests.
+            live_bridges.append(now.name)
+            lines += (f"{reapply} {_IF_PRESENT}", *_address_changes(change.previous(now.name), now))
+        elif now.name in edited:
+            lines.append(f"{reapply} || {up}")
+    lines += _link_settings(change, complete=live_bridges)
+    return Activation(probe="nmcli general status", after=lines)
+
+
+def guest_guards(change: NetworkChange) -> Iterator[str]:
+    """Yield the commands that fail if a bridge that the change deletes has a port that no file lists."""
+    for was in change.old.values():
+        if was.kind != "bridge" or (was.name in change.new and was.name not in change.recreated):
+            continue
+        name = quote(was.name)
+        ports = [port.name for port in change.old.values() if port.master == was.name]
+        listing = f"ovs-vsctl list-ports {name}"
+        if not was.is_ovs:
+            listing = f"ip -br link show master {name} 2>/dev/null | sed 's/[@ ].*//'"
+        known = "".join(f" -e {quote(port)}" for port in ports or [""])
+        yield f"if {listing} | grep -vxF{known}; then"
+        yield f"  echo {quote(f'move the guests on these ports away from {was.name} first')} >&2; false"
+        yield "fi"
+
+
+def _profile_rank(interface: Interface) -> int:
+    return _PROFILE_ORDER.index(interface.kind) if interface.kind in _PROFILE_ORDER else len(_PROFILE_ORDER)
+
+
+def _reload(change: NetworkChange, probe: str, reload: Sequence[str]) -> Activation:
+    """Return the activation for a tool that only creates virtual devices, and does not change them."""
+    rebuilt = change.recreated | change.restarted_bonds
+    kept = change.old.keys() - rebuilt
+    after = [
+        *_deletions(change, rebuilt),
+        *_withdrawals(change),
+        *reload,
+        *_link_settings(change, complete=[name for name in kept if change.old[name].kind]),
+    ]
+    return Activation(probe=probe, after=after)
+
+
+def _restart_and_adjust(change: NetworkChange, force: str) -> Activation:
+    """Restart only the interfaces that need it, because ifdown cuts the link and detaches all guests."""
+    restarted = change.with_upper_vlans(change.recreated | change.restarted_bonds | change.opaque)
+    started = restarted | (change.new.keys() - change.old.keys())
+    for name, now in change.new.items():
+        has_new_master = now.master in started or now.master != change.previous(name).master
+        if has_new_master and (change.has_ovs_master(now) or _is_bond_member(change, now)):
+            started.add(name)
+    stopped = started | {was.name for was in change.removed}
+    declared = [was.name for was in reversed(change.old.values()) if was.is_declared]
+    before = [f"ifdown{force} {quote(name)} || true" for name in declared if name in stopped]
+
+    after = [*_deletions(change, change.recreated | change.restarted_bonds), *_withdrawals(change)]
+    for name, now in change.new.items():
+        if name in started and now.is_declared:
+            after.append(f"ifup{force} {quote(name)}")
+        elif name in started and now.kind == "vlan":
+            link = f"link {quote(now.parent)} name {quote(name)} up"
+            after.append(f"ip link add {link} type vlan id {now.vlan} {_IF_PRESENT}")
+    for name, now in change.new.items():
+        has_moved = name in started or now.master != change.previous(name).master
+        if now.master and has_moved and now.master not in started and not change.has_ovs_master(now):
+            after += _attachment(change, now)
+    adjusted = [name for name in change.new if name not in started]
+    after += _link_settings(change, complete=adjusted)
+    for name in adjusted:
+        after += _additions(change.old[name], change.new[name])
+    return Activation(probe="command -v ifup", before=before, after=after)
+
+
+def _is_bond_member(change: NetworkChange, interface: Interface) -> bool:
+    return interface.master in change.new and change.new[interface.master].kind == "bond"
+
+
+def _attachment(change: NetworkChange, port: Interface) -> Iterator[str]:
+    """Yield the commands that add a port to a master which keeps running."""
+    device = f"ip link set dev {quote(port.name)}"
+    if _is_bond_member(change, port):
+        yield f"{device} down"
+    yield f"{device} master {quote(port.master)}"
+    yield f"{device} up"
+    if port.port_options:
+        yield f"{device} type {BRIDGE_PORT} {_words(port.port_options.items())}"
+
+
+# --- commands of iproute2 -----------------------------------------------------------------------------------
+
+
+def _deletions(change: NetworkChange, rebuilt: Collection[str]) -> Iterator[str]:
+    for was in reversed(change.old.values()):
+        if was.is_virtual and (was.name in rebuilt or was.name not in change.new):
+            yield f"ip link delete dev {quote(was.name)} {_IF_PRESENT}"
+
+
+def _withdrawals(change: NetworkChange) -> Iterator[str]:
+    """Yield the commands that take the old routes, addresses and masters from the remaining interfaces."""
+    for name, was in change.old.items():
+        if was.kind and (name not in change.new or name in change.recreated):
+            continue
+        now = change.new.get(name) or Interface(name=name)
+        yield from _removals(was, now)
+        if was.master and was.master != now.master and not change.has_ovs_master(was):
+            yield f"ip link set dev {quote(name)} nomaster {_IF_PRESENT}"
+
+
+def _address_changes(was: Interface, now: Interface) -> list[str]:
+    return [*_removals(was, now), *_additions(was, now)]
+
+
+def _removals(was: Interface, now: Interface) -> Iterator[str]:
+    for route in was.routes:
+        if route not in now.routes:
+            yield f"ip route delete {_route(route)} {_IF_PRESENT}"
+    for address in was.addresses:
+        if address not in now.addresses:
+            yield f"ip address delete {address} dev {quote(was.name)} {_IF_PRESENT}"
+
+
+def _additions(was: Interface, now: Interface) -> Iterator[str]:
+    # The kernel may have removed further addresses and routes together with an old address.
+    is_complete = not set(was.addresses) <= set(now.addresses)
+    for address in now.addresses:
+        if is_complete or address not in was.addresses:
+            yield f"ip address replace {address} dev {quote(now.name)}"
+    for route in now.routes:
+        if is_complete or route not in was.routes:
+            yield f"ip route replace {_route(route)}"
+
+
+def _route(route: HostRoute) -> str:
+    gateway = f" via {route.gateway}" if route.gateway else ""
+    metric = f" metric {route.metric}" if route.metric else ""
+    return f"{route.destination}{gateway} dev {quote(route.interface)}{metric}"
+
+
+def _link_settings(change: NetworkChange, complete: Collection[str] = ()) -> Iterator[str]:
+    """Yield the commands that set the changed MTUs and options.
+
+    A tool applies the values in its files, but may leave the old value if a line is removed. Therefore only
+    the values that return to their defaults are set, except on the interfaces in ``complete``.
+    """
+    for was in change.removed:
+        if not was.kind and was.mtu != STANDARD_MTU:
+            yield f"ip link set dev {quote(was.name)} mtu {STANDARD_MTU}"
+    for name, now in change.new.items():
+        if name not in change.old or name in change.recreated:
+            continue
+        device = f"ip link set dev {quote(name)}"
+        has_mtu = not (now.is_ovs and now.kind == "bond")
+        # The members of a Linux bond follow its MTU.
+        follows_bond = _is_bond_member(change, now) and not change.has_ovs_master(now)
+        is_left = name in complete or not now.has_own_mtu
+        if now.mtu != change.old[name].mtu and is_left and has_mtu and not follows_bond:
+            yield f"{device} mtu {now.mtu}"
+        kinds = (
+            (now.kind, change.changed_options(name), now.options),
+            (BRIDGE_PORT, change.changed_port_options(name), now.port_options),
+        )
+        for kind, changed, specified in kinds:
+            keys = changed.keys() - BOND_RESTART_OPTIONS
+            if name not in complete:
+                keys -= specified.keys()
+            if keys:
+                yield f"{device} type {kind} {_words((key, changed[key]) for key in sorted(keys))}"
+
+
+def _words(options: Iterable[tuple[str, str]]) -> str:
+    return " ".join(f"{key} {quote(value)}" for key, value in options)

@@ -1,0 +1,86 @@
+"""Combine the installation of some files with the commands that load them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from multicast_harness._internal.site.host_files import HostFile
+from multicast_harness._internal.workflows.rehearsal.instructions.files import (
+    FileChange,
+    change_lines,
+    check_lines,
+    file_notes,
+    file_obstacles,
+    step_file,
+    undo_lines,
+)
+from multicast_harness._internal.workflows.rehearsal.instructions.kernel_checks import with_functions
+from multicast_harness._internal.workflows.rehearsal.instructions.model import Commands, Instructions
+
+_SURVIVE_HANGUP = "trap '' HUP  # continue if the SSH session is lost"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Loading:
+    """The commands that make a host use its files.
+
+    ``probe`` fails unless the host has the tool, and ``guards`` test further conditions. ``before`` runs when
+    the files have been compared, but are not installed yet. ``after`` runs when they are installed.
+    """
+
+    probe: str = ""
+    guards: Sequence[str] = ()
+    before: Sequence[str] = ()
+    after: Sequence[str] = ()
+    notes: tuple[str, ...] = ()
+
+
+def changed_files(old: Sequence[HostFile], new: Sequence[HostFile]) -> Iterator[FileChange]:
+    """Yield the files with known paths whose settings differ between two versions of a host."""
+    before = {file.path: file for file in old if file.path}
+    after = {file.path: file for file in new if file.path}
+    for path in sorted({*before, *after}):
+        was, now = before.get(path), after.get(path)
+        if was and now and was.text == now.text:
+            continue
+        change = FileChange(
+            path=path,
+            old=was.text if was else None,
+            new=now.text if now else None,
+            source=now.name if now else "",
+        )
+        if change.has_effect:
+            yield change
+
+
+def file_instructions(
+    device: str, changes: Sequence[FileChange], forward: Loading, backward: Loading, checks: Sequence[str]
+) -> Instructions:
+    """Return the instructions that install and load some files. ``checks`` test the running system."""
+    notes: list[str] = []
+    obstacles: list[str] = []
+    file_checks: list[str] = []
+    for change in changes:
+        notes += file_notes(change)
+        obstacles += file_obstacles(change)
+        file_checks += check_lines(change)
+    commands = Commands(
+        (device,),
+        _block(forward, change_lines(changes, forward.before)),
+        notes=(*notes, *forward.notes),
+        files=tuple(map(step_file, changes)),
+    )
+    undo = Commands((device,), _block(backward, undo_lines(changes, backward.before)), notes=backward.notes)
+    check = Commands((device,), (*file_checks, *with_functions(checks)))
+    return Instructions(commands=(commands,), checks=(check,), undo=(undo,), obstacles=tuple(obstacles))
+
+
+def _block(loading: Loading, installation: Sequence[str]) -> tuple[str, ...]:
+    lines = [_SURVIVE_HANGUP]
+    if loading.probe:
+        program = loading.probe.removeprefix("command -v ").split()[0]
+        lines.append(
+            f'{loading.probe} >/dev/null || {{ echo "this host does not use {program}" >&2; false; }}'
+        )
+    return *lines, *loading.guards, *installation, *loading.after

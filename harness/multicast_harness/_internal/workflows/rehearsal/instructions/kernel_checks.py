@@ -1,0 +1,157 @@
+"""The commands that test whether the running kernel has the changed settings of a host's network."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from multicast_harness._internal.ingest.draft.site_network.hosts import Host
+from multicast_harness._internal.site.hosts import HostRoute
+from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, vlans
+from multicast_harness._internal.workflows.rehearsal.instructions.files import quote
+from multicast_harness._internal.workflows.rehearsal.instructions.kernel_state import Interface, NetworkChange
+
+_FUNCTIONS = (
+    r"""has() { text=$1; shift; { echo; "$@"; } 2>&1 | tr -s '\t\n",[]' ' ' | grep -qF " $text "; }""",
+    """shows() { has "$@" || { shift; echo "$* does not show $text" >&2; false; }; }""",
+    """lacks() { if has "$@"; then shift; echo "$* still shows $text" >&2; false; fi; }""",
+)
+_MAX_VLAN_CHECKS = 6
+
+
+def shows(text: str, command: str) -> str:
+    """Return a check that fails unless the output of a command contains some words."""
+    return f"shows {quote(text)} {command}"
+
+
+def lacks(text: str, command: str) -> str:
+    """Return a check that fails if the output of a command contains some words."""
+    return f"lacks {quote(text)} {command}"
+
+
+def with_functions(checks: Iterable[str]) -> list[str]:
+    """Return some checks, after the definitions of the shell functions that they use."""
+    lines = list(checks)
+    used = {line.partition(" ")[0] for line in lines} & {"shows", "lacks"}
+    if not used:
+        return lines
+    definitions = [line for line in _FUNCTIONS if line.partition("(")[0] in {"has", *used}]
+    return [*definitions, *lines]
+
+
+def kernel_checks(change: NetworkChange) -> Iterator[str]:
+    """Yield a check for each setting that differs between two versions of a host."""
+    for was in change.removed:
+        if was.is_ovs:
+            yield lacks(was.name, "ovs-vsctl show")
+        elif was.is_virtual:
+            yield lacks("mtu", f"ip link show dev {quote(was.name)}")
+        else:
+            yield from _link_checks(change, was, Interface(name=was.name))
+            yield from _address_checks(was, Interface(name=was.name))
+    for name, now in change.new.items():
+        was = change.previous(name)
+        if not (now.is_ovs and now.kind == "bond"):  # Such a bond is not a device of the kernel.
+            yield from _link_checks(change, was, now)
+            yield from _option_checks(change, now)
+            yield from _address_checks(was, now)
+        yield from _vlan_checks(change, name)
+        yield from _ovs_checks(change, was, now)
+
+
+def route_words(route: HostRoute) -> str:
+    """Return the next hop of a route as ``ip route`` prints it."""
+    gateway = f"via {route.gateway} " if route.gateway else ""
+    return f"{gateway}dev {route.interface}"
+
+
+def _link_checks(change: NetworkChange, was: Interface, now: Interface) -> Iterator[str]:
+    command = f"ip -d link show dev {quote(now.name)}"
+    if now.kind == "vlan" and was.kind != now.kind:
+        yield shows(f"{now.name}@{now.parent}:", command)
+        yield shows(f"id {now.vlan}", command)
+    elif now.is_virtual and was.kind != now.kind:
+        yield shows(now.kind, command)
+    elif now.name not in change.old and not (now.addresses or now.master):
+        yield shows("mtu", f"ip link show dev {quote(now.name)} up")
+    if now.mtu != was.mtu:
+        yield shows(f"mtu {now.mtu}", command)
+    if now.master != was.master:
+        if now.master and not change.has_ovs_master(now):
+            yield shows(f"master {now.master}", command)
+        elif not now.master:
+            yield lacks("master", command)
+
+
+def _option_checks(change: NetworkChange, now: Interface) -> Iterator[str]:
+    options = change.changed_options(now.name) | change.changed_port_options(now.name)
+    for key, value in options.items():
+        yield shows(f"{key} {value}", f"ip -d link show dev {quote(now.name)}")
+
+
+def _address_checks(was: Interface, now: Interface) -> Iterator[str]:
+    command = f"ip address show dev {quote(now.name)}"
+    yield from (shows(address, f"{command} up") for address in now.addresses if address not in was.addresses)
+    yield from (lacks(address, command) for address in was.addresses if address not in now.addresses)
+    kept = {(route.destination, route.gateway) for route in now.routes}
+    for route in now.routes:
+        if route not in was.routes:
+            yield shows(route_words(route), _route_listing(route))
+    for route in was.routes:
+        if (route.destination, route.gateway) not in kept:
+            yield lacks(route_words(route), _route_listing(route))
+
+
+def _route_listing(route: HostRoute) -> str:
+    return f"ip -{route.destination.version} route show exact {route.destination}"
+
+
+def _vlan_checks(change: NetworkChange, name: str) -> Iterator[str]:
+    """Yield checks for the first VLAN of each range that a port of a Linux bridge gains or loses."""
+    bounds = change.before.tracer.vlan_bounds() | change.after.tracer.vlan_bounds()
+    samples = sorted(vlan for vlan in bounds if 1 <= vlan <= MAX_VLAN_ID)
+    new = _port_vlans(change.after, name, samples)
+    if new is None or change.has_ovs_master(change.new[name]):
+        return
+    old = _port_vlans(change.before, name, samples) or {}
+    changed = [vlan for vlan in sorted({*old, *new}) if old.get(vlan) != new.get(vlan)]
+    for vlan in changed[:_MAX_VLAN_CHECKS]:
+        command = f"bridge vlan show dev {quote(name)} vid {vlan}"
+        yield shows(new[vlan], command) if vlan in new else lacks(str(vlan), command)
+        if vlan in new and old.get(vlan, "").endswith("PVID"):
+            yield lacks("PVID", command)
+
+
+def _port_vlans(host: Host, name: str, samples: list[int]) -> dict[int, str] | None:
+    """Return the words that ``bridge vlan`` prints for each VLAN, or None if the port does not filter."""
+    interface = host.tracer.interfaces.get(name)
+    bridge = host.device.bridges.get(interface.master) if interface else None
+    if bridge is None or not bridge.vlan_aware:
+        return None
+    untagged, tagged = host.tracer.bridge_vlans(bridge.name, name, samples)
+    words = {vlan: str(vlan) for vlan in tagged}
+    if untagged is not None:
+        words[untagged] = f"{untagged} PVID"
+    return words
+
+
+def _ovs_checks(change: NetworkChange, was: Interface, now: Interface) -> Iterator[str]:
+    name = quote(now.name)
+    if now.master != was.master and change.has_ovs_master(now):
+        master = change.new[now.master]
+        if master.kind == "bond":
+            yield shows(f"{now.name}:", f"ovs-appctl bond/show {quote(master.name)}")
+        else:
+            yield shows(now.master, f"ovs-vsctl port-to-br {name}")
+    for table, column in sorted({*was.columns, *now.columns}):
+        old, new = (_column_words(column, each.columns.get((table, column), "")) for each in (was, now))
+        command = f"ovs-vsctl --if-exists get {table} {name} {column}"
+        yield from (shows(word, command) for word in sorted(new - old)[:_MAX_VLAN_CHECKS])
+        if column == "trunks" or not new:
+            yield from (lacks(word, command) for word in sorted(old - new)[:_MAX_VLAN_CHECKS])
+
+
+def _column_words(column: str, value: str) -> set[str]:
+    """Return the words with which ovs-vsctl prints a value. It lists each VLAN of a range."""
+    if not value:
+        return set()
+    return set(map(str, vlans(value) or ())) if column == "trunks" else {value}

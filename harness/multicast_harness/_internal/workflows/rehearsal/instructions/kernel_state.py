@@ -1,0 +1,257 @@
+"""The interfaces that a host's configuration creates in the kernel, in the vocabulary of iproute2."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+
+from multicast_harness._internal.ingest.draft.site_network.hosts import Host
+from multicast_harness._internal.site.attachments import OVS
+from multicast_harness._internal.site.devices import STANDARD_MTU, Bridge, Port, Settings
+from multicast_harness._internal.site.hosts import BRIDGE_PORT, OPTIONS, OVS_INTERNAL, HostRoute
+from multicast_harness._internal.workflows.rehearsal import host_options
+from multicast_harness._internal.workflows.rehearsal.host_links import interface_settings, ovs_port_columns
+from multicast_harness._internal.workflows.rehearsal.host_options import translate
+from multicast_harness._internal.workflows.rollout.line_diff import changed_settings
+from multicast_harness._internal.workflows.rollout.ordering.transients import BOND_RESTART_DEFAULTS
+
+BOND_RESTART_OPTIONS = frozenset({"mode", *BOND_RESTART_DEFAULTS})
+_STARTS = re.compile(r"\s*(auto|allow-\S+)\s")
+_DEFAULTS = {**OPTIONS, "bridge": {**OPTIONS["bridge"], "mcast_snooping": "1"}}
+_REPRESENTED = frozenset(
+    {"mtu", "other_addresses", "autostart", "primary", "lacp_rate", *host_options.BRIDGE, *host_options.BOND}
+)
+"""The stored settings of an interface that have a field in ``Interface``."""
+_USUAL_MIIMON = "100"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Interface:
+    """An interface that the configuration brings up. The defaults describe an unconfigured card.
+
+    ``options`` and ``port_options`` hold only the values that the files specify. ``columns`` holds the values
+    of Open vSwitch by table and column, and ``other`` holds the settings that have no command here.
+    """
+
+    name: str
+    kind: str = ""
+    parent: str = ""
+    vlan: int | None = None
+    master: str = ""
+    mtu: int = STANDARD_MTU
+    has_own_mtu: bool = False
+    addresses: tuple[str, ...] = ()
+    routes: tuple[HostRoute, ...] = ()
+    options: Mapping[str, str] = field(default_factory=dict)
+    port_options: Mapping[str, str] = field(default_factory=dict)
+    columns: Mapping[tuple[str, str], str] = field(default_factory=dict)
+    other: Mapping[str, object] = field(default_factory=dict)
+    is_ovs: bool = False
+    """Whether Open vSwitch creates the interface."""
+    is_declared: bool = False
+    """Whether the interface has a stanza or a file, and is not only named by another interface."""
+
+    @property
+    def is_virtual(self) -> bool:
+        """Whether ``ip link delete`` removes the interface."""
+        return bool(self.kind) and not self.is_ovs
+
+
+@dataclass(frozen=True, eq=False)
+class NetworkChange:
+    """Two versions of a host, with the active interfaces of each. Lower interfaces come first."""
+
+    before: Host
+    after: Host
+
+    @cached_property
+    def old(self) -> dict[str, Interface]:
+        """The interfaces before the change."""
+        return active_interfaces(self.before)
+
+    @cached_property
+    def new(self) -> dict[str, Interface]:
+        """The interfaces after the change."""
+        return active_interfaces(self.after)
+
+    @cached_property
+    def removed(self) -> list[Interface]:
+        """The interfaces that are no longer configured. Upper interfaces come first."""
+        return [was for was in reversed(self.old.values()) if was.name not in self.new]
+
+    @cached_property
+    def recreated(self) -> set[str]:
+        """The interfaces that the kernel cannot change in place, and the VLAN interfaces on top of them."""
+        names = set()
+        for name, now in self.new.items():
+            was = self.old.get(name, now)
+            identities = {(each.kind, each.is_ovs, each.parent, each.vlan) for each in (was, now)}
+            if was.is_virtual and len(identities) > 1:
+                names.add(name)
+        return self.with_upper_vlans(names)
+
+    @cached_property
+    def restarted_bonds(self) -> set[str]:
+        """The bonds that must go down for the change."""
+        names = set()
+        for name in self.old.keys() & self.new.keys():
+            if self.new[name].kind == "bond" and BOND_RESTART_OPTIONS & self.changed_options(name).keys():
+                names.add(name)
+        return names
+
+    @cached_property
+    def opaque(self) -> set[str]:
+        """The interfaces with a change that only the host's own network tool can apply."""
+        names: set[str] = set()
+        if self.before.configuration and self.after.configuration:
+            for change in changed_settings(self.before.configuration, self.after.configuration):
+                if not change.setting.is_used:
+                    names.update(change.setting.subjects[:1])
+        for name in self.old.keys() & self.new.keys():
+            was, now = self.old[name], self.new[name]
+            if (was.other, was.columns) != (now.other, now.columns):
+                names.add(name)
+        return names & self.old.keys() & self.new.keys()
+
+    def with_upper_vlans(self, names: set[str]) -> set[str]:
+        """Return some interfaces, and the VLAN interfaces that would disappear together with them."""
+        found = set(names)
+        for name, interface in self.new.items():
+            if interface.parent in found and self.new[interface.parent].is_virtual:
+                found.add(name)
+        return found
+
+    def previous(self, name: str) -> Interface:
+        """Return the old state of an interface, which is unconfigured if the change creates it."""
+        if name in self.old and name not in self.recreated:
+            return self.old[name]
+        return Interface(name=name)
+
+    def changed_options(self, name: str) -> dict[str, str]:
+        """Return the new value of each changed option of a bond or a bridge."""
+        now = self.new[name]
+        return _changed(self.previous(name).options, now.options, _DEFAULTS.get(now.kind, {}))
+
+    def changed_port_options(self, name: str) -> dict[str, str]:
+        """Return the new value of each changed option that an interface has as a bridge port."""
+        was, now = self.previous(name), self.new[name]
+        earlier = was.port_options if was.master == now.master else {}
+        return _changed(earlier, now.port_options, _DEFAULTS[BRIDGE_PORT])
+
+    def has_ovs_master(self, interface: Interface) -> bool:
+        """Return whether an interface is a port or a bond member of Open vSwitch in either version."""
+        masters = (version.get(interface.master) for version in (self.old, self.new))
+        return any(master is not None and master.is_ovs for master in masters)
+
+
+def _changed(old: Mapping[str, str], new: Mapping[str, str], defaults: Mapping[str, str]) -> dict[str, str]:
+    changed = {}
+    for key in sorted({*old, *new}):
+        value = new.get(key, defaults.get(key, ""))
+        if value and value != old.get(key, defaults.get(key, "")):
+            changed[key] = value
+    return changed
+
+
+def active_interfaces(host: Host) -> dict[str, Interface]:
+    """Return the interfaces that a host brings up. Each follows the interfaces below it."""
+    tops = set(host.tracer.interfaces)
+    if host.configuration is not None and "ifupdown" in host.configuration.platform.name:
+        tops = started_interfaces(host, "") | {own.interface for own in host.addresses}
+    ordered: dict[str, Interface] = {}
+    seen = {"lo", *host.down}
+
+    def add(name: str) -> None:
+        if name not in seen:
+            seen.add(name)
+            for lower in host.device.network.lower(host.tracer.interfaces[name]):
+                add(lower.name)
+            ordered[name] = _interface(host, name)
+
+    for name in host.tracer.interfaces:
+        if name in tops:
+            add(name)
+    return ordered
+
+
+def started_interfaces(host: Host, keyword: str) -> set[str]:
+    """Return the interfaces that ifupdown starts, with those below them. ``keyword`` selects some lines."""
+    assert host.configuration is not None
+    ledger, network = host.configuration.ledger, host.device.network
+    names: set[str] = set()
+    for line in ledger.lines:
+        match = _STARTS.match(line.text)
+        if match and match[1].endswith(keyword):
+            for name in network.interfaces.keys() & ledger.subjects(line):
+                names.update(lower.name for lower in network.stack(network.interfaces[name]))
+    return names
+
+
+def _interface(host: Host, name: str) -> Interface:
+    stored, device = host.tracer.interfaces[name], host.device
+    settings = interface_settings(host, name)
+    other: dict[str, object] = {key: settings[key] for key in settings.keys() - _REPRESENTED}
+    if "dhcp" in (stored.addresses or ()):
+        other["dhcp"] = True
+    if name in device.tunnels:
+        other["tunnel"] = device.tunnels[name]
+    port = device.lags.get(name) or device.ports.get(name)
+    if port is not None and port.mode in {"access", "trunk"}:
+        other["vlans"] = port.vlan, port.native, port.allowed
+    interface = Interface(
+        name=name,
+        kind=stored.kind,
+        parent=stored.parent if stored.kind == "vlan" else "",
+        vlan=stored.vlan if stored.kind == "vlan" else None,
+        master=stored.master if stored.master not in host.down else "",
+        mtu=host.tracer.mtu(name),
+        has_own_mtu=stored.mtu is not None,
+        addresses=tuple(str(own.value) for own in host.addresses if own.interface == name),
+        routes=tuple(route for route in host.routes if route.interface == name),
+        other=other,
+        is_ovs=stored.is_ovs_bond or stored.kind == OVS_INTERNAL,
+        is_declared=stored.addresses is not None,
+    )
+    if name in device.bridges:
+        interface = _as_bridge(interface, device.bridges[name], settings)
+    elif stored.kind == "bond" and not stored.is_ovs_bond:
+        interface = replace(interface, options=_bond_options(host, device.lags[name]))
+    bridge = device.bridges.get(interface.master)
+    if bridge is None:
+        return interface
+    if bridge.kind == OVS:
+        columns = {("Port", key): value for key, value in ovs_port_columns(host, bridge, name).items()}
+        return replace(interface, columns=columns)
+    options = translate(bridge.port_options.get(name, {}), host_options.BRIDGE_PORT)
+    return replace(interface, port_options=options)
+
+
+def _as_bridge(interface: Interface, bridge: Bridge, settings: Settings) -> Interface:
+    if bridge.kind == OVS:
+        values = translate({**settings, "snooping": bool(bridge.snooping.is_on)}, host_options.OVS_BRIDGE)
+        columns = {("Bridge", key): value for key, value in values.items()}
+        return replace(interface, is_ovs=True, columns=columns)
+    options = translate(settings, host_options.BRIDGE)
+    if bridge.snooping.is_on is False:
+        options["mcast_snooping"] = "0"
+    if bridge.querier.is_on:
+        options["mcast_querier"] = "1"
+    if bridge.vlan_aware:
+        options["vlan_filtering"] = "1"
+    return replace(interface, options=options)
+
+
+def _bond_options(host: Host, bond: Port) -> dict[str, str]:
+    options = translate(bond.settings, host_options.BOND)
+    is_lacp = bond.bundling == "lacp"
+    options["mode"] = "802.3ad" if is_lacp else bond.bundling or "balance-rr"
+    if is_lacp:
+        options["lacp_rate"] = str(bond.settings.get("lacp_rate", "slow"))
+    # The kernel monitors the links of an LACP bond by default, and NetworkManager those of any bond.
+    if is_lacp or host.device.platform == "networkmanager":
+        options.setdefault("miimon", _USUAL_MIIMON)
+    if bond.bundling == "active-backup" and bond.settings.get("primary") in bond.members:
+        options["primary"] = str(bond.settings["primary"])
+    return options

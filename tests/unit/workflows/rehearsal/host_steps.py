@@ -1,0 +1,84 @@
+"""Helpers that build the instructions for one host, and that run them in a temporary folder."""
+
+import subprocess
+from pathlib import Path
+
+from multicast_harness._internal.workflows.rehearsal.instructions.firewalls import firewall_instructions
+from multicast_harness._internal.workflows.rehearsal.instructions.networks import network_instructions
+from multicast_harness._internal.workflows.rollout.needs.versions import resolve_versions
+from multicast_harness._internal.workflows.rollout.ordering.steps import Action, Operation, Step, perform
+from multicast_harness._internal.workflows.rollout.snapshot_files import read_snapshots
+
+COROSYNC = """totem {
+  version: 2
+  cluster_name: mill
+}
+quorum {
+  provider: corosync_votequorum
+}
+nodelist {
+  node {
+    name: n1
+    nodeid: 1
+    ring0_addr: 10.0.0.1
+  }
+  node {
+    name: n2
+    nodeid: 2
+    ring0_addr: 10.0.0.2
+  }
+}
+"""
+
+
+def host_transition(folder, old, new, action, fencing="none"):
+    """Return the step that gives n1 its new files. ``old`` and ``new`` map names in the input to texts."""
+    for version, files in (("old", old), ("new", new)):
+        for name, text in {"corosync.conf": COROSYNC, **files}.items():
+            path = folder / version / name
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(text, encoding="utf-8")
+    before, after = resolve_versions(read_snapshots(folder / "old", folder / "new"), fencing).states
+    return perform(before, Step(text="", operations=(Operation(action=action, device="n1", source=after),)))
+
+
+def network_step(folder, old, new, fencing="none"):
+    return network_instructions(host_transition(folder, old, new, Action.NETWORK, fencing))
+
+
+def firewall_step(folder, old, new):
+    return firewall_instructions(host_transition(folder, old, new, Action.FIREWALL))
+
+
+def lines_of(blocks):
+    return [line for block in blocks for line in block.lines]
+
+
+class Node:
+    """A folder that stands for the root of a host."""
+
+    def __init__(self, root: Path, shell: str = "bash"):
+        self.root, self.shell = root, shell
+
+    def path(self, path):
+        return self.root / path.lstrip("/")
+
+    def write(self, path, text):
+        self.path(path).parent.mkdir(parents=True, exist_ok=True)
+        self.path(path).write_bytes(text.encode())
+
+    def read(self, path):
+        return self.path(path).read_bytes().decode()
+
+    def script(self, lines):
+        text = "\n".join(["( set -e", *lines, ")\n"])
+        for folder in ("/etc/", "/var/backups/", "/root/"):
+            text = text.replace(folder, f".{folder}")
+        return text
+
+    def run(self, lines):
+        command = [self.shell, "-c", self.script(lines)]
+        return subprocess.run(command, cwd=self.root, capture_output=True, text=True, check=False)
+
+    def succeeds(self, lines):
+        return self.run(lines).returncode == 0

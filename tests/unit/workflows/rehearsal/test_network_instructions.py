@@ -1,0 +1,139 @@
+"""The files, activation commands and checks that a runbook prints for the network of a host."""
+
+import pytest
+from multicast_harness._internal.workflows.rollout.ordering.differences import network_differs
+from multicast_harness._internal.workflows.rollout.ordering.steps import Action
+from multicast_harness._internal.workflows.rollout.ordering.transients import list_phases
+
+from tests.unit.workflows.rehearsal.host_steps import host_transition, lines_of, network_step
+
+INTERFACES, PROFILES = "n1/etc/network/interfaces", "n1/etc/NetworkManager/system-connections"
+CARD = "auto eno1\niface eno1 inet static\n  address 10.0.0.1/24\n"
+JUMBO = f"{CARD}  mtu 9000\n"
+BOND = CARD.replace("eno1", "bond0") + "  bond-slaves eno1 eno2\n  bond-mode 802.3ad\n"
+BRIDGE = "auto vmbr1\niface vmbr1 inet manual\n  bridge-ports eno3\n"
+VLAN = "auto ring\niface ring inet static\n  address 10.1.0.1/24\n  vlan-raw-device eno3\n  vlan-id 20\n"
+PROFILE = (
+    "[connection]\nid=eno1\ntype=ethernet\ninterface-name=eno1\n[ipv4]\nmethod=manual\naddress1=10.0.0.1/24\n"
+)
+NETPLAN = "network:\n  version: 2\n  ethernets:\n    eno1:\n      addresses: [10.0.0.1/24]\n"
+IFCFG = "DEVICE=eno1\nONBOOT=yes\nBOOTPROTO=none\nIPADDR=10.0.0.1\nPREFIX=24\n"
+NETWORKD = "[Match]\nName=eno1\n[Network]\nAddress=10.0.0.1/24\n"
+
+
+def installed(found):
+    return [(file.path, file.mode) for block in found.commands for file in block.files]
+
+
+@pytest.mark.parametrize(
+    ("name", "old", "addition", "path", "mode", "command"),
+    [
+        (INTERFACES, CARD, "  mtu 9000\n", "/etc/network/interfaces", 0o644, "ip link set dev eno1 mtu 9000"),
+        ("n1.interfaces", CARD, "  mtu 9000\n", "/etc/network/interfaces", 0o644, "ip link set"),
+        (
+            "n1/eno1.nmconnection",
+            PROFILE,
+            "[ethernet]\nmtu=9000\n",
+            "/etc/NetworkManager/system-connections/eno1.nmconnection",
+            0o600,
+            "nmcli device reapply eno1",
+        ),
+        (
+            "n1/01-site.yaml",
+            NETPLAN,
+            "      mtu: 9000\n",
+            "/etc/netplan/01-site.yaml",
+            0o600,
+            "netplan apply",
+        ),
+        ("n1/ifcfg-eno1", IFCFG, "MTU=9000\n", "/etc/sysconfig/network-scripts/ifcfg-eno1", 0o644, "nmcli"),
+        (
+            "n1/10-eno1.network",
+            NETWORKD,
+            "[Link]\nMTUBytes=9000\n",
+            "/etc/systemd/network/10-eno1.network",
+            0o644,
+            "networkctl reload",
+        ),
+    ],
+)
+def test_each_format_has_its_destination_tool_and_check(tmp_path, name, old, addition, path, mode, command):
+    found = network_step(tmp_path, {name: old}, {name: old + addition})
+
+    assert installed(found) == [(path, mode)]
+    assert any(line.startswith(command) for line in lines_of(found.commands))
+    assert "shows 'mtu 9000' ip -d link show dev eno1" in lines_of(found.checks)
+    assert "ip link set dev eno1 mtu 1500" in lines_of(found.undo)
+
+
+def test_only_the_added_profile_is_installed_and_activated(tmp_path):
+    old = {f"{PROFILES}/eno1.nmconnection": PROFILE}
+    added = PROFILE.replace("eno1", "eno2").replace("10.0.0", "10.1.0")
+
+    found = network_step(tmp_path, old, old | {f"{PROFILES}/backup.nmconnection": added})
+
+    assert installed(found) == [("/etc/NetworkManager/system-connections/backup.nmconnection", 0o600)]
+    assert not any("eno1" in line for line in lines_of((*found.commands, *found.undo)))
+
+
+def test_included_file_is_edited_instead_of_the_main_file(tmp_path):
+    main, included = {INTERFACES: "source /etc/network/interfaces.d/*\n"}, f"{INTERFACES}.d/ring"
+
+    found = network_step(tmp_path, main | {included: CARD}, main | {included: JUMBO})
+
+    assert installed(found) == [("/etc/network/interfaces.d/ring", 0o644)]
+
+
+def test_vlan_interface_is_deleted_before_its_id_changes(tmp_path):
+    old = CARD + BRIDGE.replace("eno3", "none") + VLAN
+    found = network_step(tmp_path, {INTERFACES: old}, {INTERFACES: old.replace("id 20", "id 30")}, "proxmox")
+
+    for lines in (lines_of(found.commands), lines_of(found.undo)):
+        assert lines[-2].startswith("ip link delete dev ring")
+        assert lines[-1] == "ifreload -a"
+    assert "shows 'id 30' ip -d link show dev ring" in lines_of(found.checks)
+
+
+def test_ports_of_a_removed_bridge_are_tested_before_any_change(tmp_path):
+    lines = lines_of(network_step(tmp_path, {INTERFACES: CARD + BRIDGE}, {INTERFACES: CARD}).commands)
+
+    guard = next(index for index, line in enumerate(lines) if "master vmbr1" in line)
+    assert guard < next(index for index, line in enumerate(lines) if line.startswith("install"))
+
+
+def test_changed_hosts_file_is_installed(tmp_path):
+    old = {INTERFACES: CARD, "n1/etc/hosts": "10.0.0.1 n1\n"}
+    new = old | {"n1/etc/hosts": "10.0.0.1 n1\n10.0.0.9 nas\n"}
+
+    transition = host_transition(tmp_path, old, new, Action.NETWORK)
+
+    assert network_differs(transition.before, transition.after, "n1")
+    assert installed(network_step(tmp_path, old, new)) == [("/etc/hosts", 0o644)]
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ({"n1.txt": f"root@n1:~# cat /etc/network/interfaces\n{CARD}"}, {"n1.txt": JUMBO}),
+        ({"n1.yaml": NETPLAN}, {"n1.yaml": f"{NETPLAN}      mtu: 9000\n"}),
+        ({INTERFACES: CARD}, {INTERFACES: CARD, "n1/etc/sysctl.d/igmp.conf": "net.ipv4.igmp_qrv = 3\n"}),
+        ({INTERFACES: CARD}, {"n1/etc/netplan/01-site.yaml": NETPLAN}),
+    ],
+)
+def test_change_that_no_command_can_install_is_an_obstacle(tmp_path, old, new):
+    assert network_step(tmp_path, old, new).obstacles
+
+
+@pytest.mark.parametrize(
+    ("option", "restarts"),
+    [
+        ("lacp-rate 1", True),
+        ("xmit-hash-policy layer3+4", True),
+        ("lacp-rate 0", False),
+        ("miimon 50", False),
+    ],
+)
+def test_some_bond_options_restart_the_links(tmp_path, option, restarts):
+    new = {INTERFACES: f"{BOND}  bond-{option}\n"}
+
+    assert bool(list_phases(host_transition(tmp_path, {INTERFACES: BOND}, new, Action.NETWORK))) is restarts
