@@ -209,6 +209,8 @@ class ClusterConfig:
     """The version of corosync that runs the file. Parsers cannot know it, so ``for_version`` sets it."""
     text: str = field(default="", compare=False, repr=False)
     """The text of the file, which may contain secrets."""
+    xml_declaration: str = field(default="", compare=False, repr=False)
+    """The declaration that begins a cluster.conf. It is blanked out in ``text``."""
     errors: tuple[Problem, ...] = field(default=(), compare=False)
     """The syntax errors and invalid values. An excerpt usually has some, and its other values are usable."""
     rejections: tuple[Problem, ...] = field(default=(), compare=False)

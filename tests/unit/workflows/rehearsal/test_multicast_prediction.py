@@ -106,4 +106,5 @@ def test_cluster_without_quorum_moves_to_udpu_with_local_copies(tmp_path):
 
     order = find_order(parser_for(tmp_path, old, replace(old, transport="udpu", version=2)))
 
-    assert order == ["apply corosync.conf on n1 n2 n3", *(f"restart corosync on {node}" for node in ON_ASH)]
+    restarts = [f"restart corosync on {node}" for node in ON_ASH]
+    assert order == ["apply corosync.conf on n1 n2 n3", *restarts, "apply corosync.conf"]

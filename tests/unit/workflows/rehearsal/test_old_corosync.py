@@ -11,6 +11,7 @@ from multicast_harness._internal.scenario.cluster_config.editing import with_ver
 from multicast_harness._internal.scenario.cluster_config.old_versions import corosync_3_errors
 from multicast_harness._internal.scenario.cluster_config.read import read
 from multicast_harness._internal.site.cluster import Transport
+from multicast_harness._internal.workflows.rehearsal.instructions.steps import step_instructions
 from multicast_harness._internal.workflows.rehearsal.lab_daemon import has_hidden_split
 from multicast_harness._internal.workflows.replica.kernel_state.daemon_files import lab_corosync_file
 from multicast_harness._internal.workflows.rollout.cluster_versions import resolve_clusters
@@ -133,9 +134,8 @@ def test_cman_moves_to_udpu_only_with_a_full_stop(steps, is_safe):
     result = rehearse("old", "new", step=["apply cluster.conf", *steps], lab=False)
 
     assert result.runbook.trial.is_safe is is_safe
-    assert (
-        result.runbook.steps[0].commands[0].lines[0] == "cp /etc/pve/cluster.conf /etc/pve/cluster.conf.new"
-    )
+    instructions = step_instructions(result.runbook.trial.procedure.transitions[0])
+    assert [file.path for file in instructions.commands[0].files] == ["/etc/pve/cluster.conf"]
 
 
 def test_default_encryption_of_corosync_2_separates_a_node_with_secauth_off():

@@ -1,34 +1,66 @@
-"""Edit a cluster configuration. The results are equivalent files without comments and secrets."""
+"""Edit a cluster configuration, and translate it for the installed corosync.
+
+An edit changes single lines of the user's text, so the result keeps its comments, host names and secrets.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import re
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
 from multicast_harness._internal.scenario.cluster_config.cluster_conf import elements
+from multicast_harness._internal.scenario.cluster_config.cmap import flatten, link_number
 from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION, for_version
 from multicast_harness._internal.scenario.cluster_config.read import normalise, read
-from multicast_harness._internal.scenario.cluster_config.redaction import (
-    format_elements,
-    format_sections,
-    without_secrets,
-)
+from multicast_harness._internal.scenario.cluster_config.redaction import format_sections
 from multicast_harness._internal.scenario.cluster_config.sections import Entry, Section, parse
 from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Program
 from multicast_harness._internal.site.corosync_keys import CMAN_ROOT, key_names
 
 _FILE = Path("corosync.conf")
+_CMAN_VERSION = re.compile(r"""(<cluster\b[^>]*?\bconfig_version\s*=\s*["'])[^"']*""")
 
 
-def resolved_text(config: ClusterConfig) -> str:
-    """Return the text of a configuration in its own format.
+class _LineEditor:
+    """Collects changes to the lines of a corosync.conf. The sections keep their original line numbers."""
 
-    A corosync.conf gets the addresses that have replaced its host names.
-    """
-    if config.program is Program.CMAN:
-        return without_secrets(config.text) + "\n"
-    return _format(_resolved_sections(config))
+    def __init__(self, text: str) -> None:
+        self.root = parse(text, _FILE, [])
+        self._original = text.splitlines()
+        self._lines = [[line] for line in self._original]
+
+    @property
+    def text(self) -> str:
+        """The edited text."""
+        return "".join(f"{line}\n" for lines in self._lines for line in lines)
+
+    def set(self, section: Section, key: str, value: str | None) -> None:
+        """Change or add an entry. None removes it."""
+        entries = [entry for entry in section.entries if entry.key == key]
+        for entry in entries:
+            indent = self._original[entry.line - 1][: entry.column - 1]
+            self._lines[entry.line - 1][0:1] = [] if value is None else [f"{indent}{key}: {value}"]
+        if value is not None and not entries:
+            self.append(section, [f"{key}: {value}"])
+
+    def append(self, section: Section, lines: Sequence[str]) -> None:
+        """Insert lines after the last entry of a section."""
+        last: Entry | Section = section.entries[-1] if section.entries else section
+        indent = self._original[last.line - 1][: last.column - 1]
+        self._lines[last.line - 1] += (f"{indent}{line}" for line in lines)
+
+    def remove(self, section: Section) -> None:
+        """Remove a section with its subsections."""
+        depth = 0
+        for index in range(section.line - 1, len(self._lines)):
+            words = self._original[index].strip()
+            self._lines[index] = []
+            if not words.startswith("#"):
+                depth += words.endswith("{") - (words == "}")
+            if depth == 0:
+                return
 
 
 def corosync_text(config: ClusterConfig) -> str:
@@ -45,31 +77,82 @@ def corosync_text(config: ClusterConfig) -> str:
     return _format(root)
 
 
+def file_text(config: ClusterConfig) -> str:
+    """Return the text of a configuration as it is stored on a node. It may contain secrets."""
+    if config.xml_declaration:
+        return config.xml_declaration + config.text.lstrip(" ")
+    return config.text
+
+
+def key_file(config: ClusterConfig) -> str:
+    """Return the path of the key that corosync reads, or an empty string if it reads none."""
+    if config.program is Program.CMAN or config.knet.cipher == config.knet.hash == "none":
+        return ""
+    settings = flatten(parse(config.text, _FILE, []))
+    if "totem.keyfile" in settings:
+        return settings["totem.keyfile"].value
+    return "" if "totem.key" in settings else "/etc/corosync/authkey"
+
+
+def text_with_version(config: ClusterConfig, version: str) -> str:
+    """Return the text of a configuration with another value of config_version."""
+    if config.program is Program.CMAN:
+        return _CMAN_VERSION.sub(lambda match: match[1] + version, file_text(config), count=1)
+    return text_with_settings(config, {"totem.config_version": version})
+
+
+def text_with_settings(config: ClusterConfig, settings: Mapping[str, str | None]) -> str:
+    """Return a corosync.conf with other values for some cmap keys. None removes a key.
+
+    The keys must belong to ``totem``, to ``quorum`` or to ``totem.interface.0``.
+    """
+    editor = _LineEditor(config.text)
+    first_link: list[str] = []
+    for name, value in settings.items():
+        path, _, key = name.replace(".0.", ".").rpartition(".")
+        sections = [each for found, each in editor.root.walk() if found == path and not link_number(each)]
+        holders = [section for section in sections if section.last(key)]
+        for section in holders or sections[:1]:
+            editor.set(section, key, value)
+        if path == "totem.interface" and not sections and value is not None:
+            first_link.append(f"  {key}: {value}")
+    if first_link:
+        editor.append(_child(editor.root, "totem"), ["interface {", *first_link, "}"])
+    return editor.text
+
+
 def with_version(config: ClusterConfig, version: int | None) -> ClusterConfig:
     """Return a configuration with another config_version. None leaves the version as it is."""
-    if config.program is Program.CMAN:
-        cluster = elements(normalise(config.text)[0], _FILE)
-        if version is not None:
-            cluster.attributes["config_version"] = str(version)
-        text = format_elements(cluster)
-    else:
-        root = _resolved_sections(config)
-        if version is not None:
-            for totem in root.named("totem"):
-                _set(totem, "config_version", str(version))
-        text = _format(root)
-    edited = read(text, _FILE)
-    if config.program is Program.CMAN or not any(node.links for node in edited.nodes):
-        edited = replace(edited, nodes=config.nodes)  # The file does not contain the resolved nodes.
-    return for_version(edited, config.major_version)
+    if version is None or version == config.version:
+        return config
+    settings = config.settings
+    if config.program is Program.COROSYNC:
+        settings = tuple((dict(settings) | {"totem.config_version": str(version)}).items())
+    text, _ = normalise(text_with_version(config, str(version)))
+    return replace(config, version=version, settings=settings, text=text)
 
 
 def with_link(config: ClusterConfig, number: int, addresses: Sequence[str]) -> ClusterConfig:
     """Return a configuration with a further link, given the address of each entry of the node list."""
-    root = _resolved_sections(config)
-    for node, address in zip(_nodes(root), addresses, strict=True):
-        _set(node, f"ring{number}_addr", address)
-    return for_version(read(_format(root), _FILE), config.major_version)
+    editor = _LineEditor(config.text)
+    nodes = []
+    for section, node, address in zip(_nodes(editor.root), config.nodes, addresses, strict=True):
+        editor.set(section, f"ring{number}_addr", address)
+        if section.last("name") is None:  # Corosync requires the names if there are several links.
+            editor.set(section, "name", node.name or node.address)
+        links = tuple(sorted((*node.addresses, (number, address))))
+        nodes.append(replace(node, address=links[0][1], links=links))
+    edited = for_version(read(editor.text, _FILE), config.major_version)
+    return replace(edited, nodes=tuple(nodes), quorum=config.quorum)  # The text does not resolve the names.
+
+
+def without_device(config: ClusterConfig) -> ClusterConfig:
+    """Return a configuration without its quorum device."""
+    editor = _LineEditor(config.text)
+    for path, section in editor.root.walk():
+        if path == "quorum.device":
+            editor.remove(section)
+    return replace(for_version(read(editor.text, _FILE), config.major_version), nodes=config.nodes)
 
 
 def _format(root: Section) -> str:

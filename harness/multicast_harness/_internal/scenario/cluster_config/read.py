@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 from functools import lru_cache
 from pathlib import Path
 
@@ -43,8 +44,12 @@ def read(data: bytes | str, file: Path) -> ClusterConfig:
     except UnicodeDecodeError as error:
         message = "the file is not encoded in UTF-8 or UTF-16; save it as UTF-8"
         raise ScenarioError((Problem(file=file, line=1, column=1, message=message),)) from error
+    start = _XML.search(text)
     text, is_xml = normalise(text)
-    return cluster_conf.read(text, file) if is_xml else corosync_conf.read(text, file)
+    if not is_xml:
+        return corosync_conf.read(text, file)
+    declaration = start[0] if start and start[0].startswith("<?") else ""
+    return replace(cluster_conf.read(text, file), xml_declaration=declaration)
 
 
 def normalise(text: str) -> tuple[str, bool]:

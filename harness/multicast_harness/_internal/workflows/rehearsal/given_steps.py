@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.ingest.bundles import open_inputs
+from multicast_harness._internal.workflows.rollout.needs.state import is_same_config
+from multicast_harness._internal.workflows.rollout.ordering import proxmox
 from multicast_harness._internal.workflows.rollout.ordering.procedures import Procedure
-from multicast_harness._internal.workflows.rollout.ordering.steps import Transition, perform
+from multicast_harness._internal.workflows.rollout.ordering.steps import Step, Transition, perform
 from multicast_harness._internal.workflows.rollout.ordering.syntax import (
     StepError,
     StepParser,
+    distribute,
     source_folders,
     split_step,
 )
@@ -84,3 +87,18 @@ def given_procedure(parser: StepParser, lines: Sequence[StepLine]) -> Procedure:
             transitions.append(perform(state, step))
             state = transitions[-1].after
     return Procedure(title="your steps", transitions=tuple(transitions))
+
+
+def with_shared_copy(procedure: Procedure) -> Procedure:
+    """Add the step that copies the nodes' local corosync.conf to /etc/pve, if the steps leave it behind.
+
+    Otherwise, the next change that Proxmox VE makes to the shared file would restore the old settings.
+    """
+    state = procedure.transitions[-1].after
+    if not (state.setting.is_proxmox and proxmox.has_newer_copies(state) and proxmox.can_write(state)):
+        return procedure
+    config = state.files[proxmox.writing_node(state)]
+    if not all(is_same_config(running, config) for running in state.running.values()):
+        return procedure
+    step = Step(text=f"apply {config.file_name}", operations=tuple(distribute(state, config)))
+    return replace(procedure, transitions=(*procedure.transitions, perform(state, step)))

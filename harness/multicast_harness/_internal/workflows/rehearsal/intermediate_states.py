@@ -13,10 +13,10 @@ from multicast_harness._internal.workflows.rehearsal.coverage import without_app
 from multicast_harness._internal.workflows.rehearsal.given_steps import StepLine, given_procedure
 from multicast_harness._internal.workflows.rollout.gate import ChangeCheck, Result
 from multicast_harness._internal.workflows.rollout.load_check import Loader, check_loading
-from multicast_harness._internal.workflows.rollout.needs.state import SiteState
+from multicast_harness._internal.workflows.rollout.needs.state import SiteState, is_same_config
 from multicast_harness._internal.workflows.rollout.needs_check import NeedOptions
 from multicast_harness._internal.workflows.rollout.ordering import differences
-from multicast_harness._internal.workflows.rollout.ordering.steps import Action, Operation, is_same_config
+from multicast_harness._internal.workflows.rollout.ordering.steps import Action, Operation
 from multicast_harness._internal.workflows.rollout.ordering.syntax import StepParser
 from multicast_harness._internal.workflows.rollout.snapshot_files import read_snapshots
 

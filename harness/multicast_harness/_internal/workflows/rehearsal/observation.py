@@ -25,7 +25,11 @@ from multicast_harness._internal.workflows.rehearsal.schedule import Slot, new_r
 from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment, NeedResult
 from multicast_harness._internal.workflows.rollout.needs.catalogue import QUORUM, QUORUM_DEVICE
 from multicast_harness._internal.workflows.rollout.needs.delivery import Health
-from multicast_harness._internal.workflows.rollout.ordering.safety import Harm, predict_harm
+from multicast_harness._internal.workflows.rollout.ordering.safety import (
+    Harm,
+    predict_harm,
+    predict_pause_harm,
+)
 from multicast_harness._internal.workflows.rollout.ordering.steps import Action
 
 _Period = tuple[float, float]
@@ -112,6 +116,7 @@ class Observer:
         self._quorate = {node: self._availability.quorate(node) for node in self._cluster.hosts}
         start = scenario.slots[0]
         self._excused = start.transition.after.running.keys() - self._working(start)
+        self._outsiders = frozenset(self._excused)
 
     def results(self, predictions: Sequence[StepResult]) -> Iterator[StepResult]:
         """Yield the result of each slot, in order."""
@@ -168,12 +173,17 @@ class Observer:
         result = self._with_fencing(result, since_s)
         harm = self._harm(result, outside)
         self._excused -= working
+        if transition.is_impossible:
+            return replace(result, harm=predicted.harm)
         if harm:
             cause = describe_failed_start(self._history, slot.at_s, slot.end_s) or predicted.cause
             cause = cause or self._describe_exit(slot)
             return replace(result, harm=str(Harm(harm, cause)), deadline_s=None)
         if has_hidden_split(transition.after):
             return replace(result, needs={**result.needs, QUORUM: predicted.needs[QUORUM]})
+        # A lab changes all devices of a step at once, so it does not show the effect of a pause.
+        if predicted.harm and predict_pause_harm(transition, self._outsiders):
+            return result
         return result if _prediction_stands(predicted) else replace(result, harm="")
 
     def _lasting_problem(
@@ -212,7 +222,7 @@ class Observer:
 
     def _with_fencing(self, result: StepResult, since_s: float) -> StepResult:
         slot = result.slot
-        if not (slot.transition.before.is_armed and slot.transition.after.is_armed):
+        if not (slot.transition.before.can_fence and slot.transition.after.can_fence):
             return replace(result, fenced=())
         outcomes = assess_cluster(self._history, self._cluster, since_s=since_s, until_s=slot.end_s).nodes
         relevant = [

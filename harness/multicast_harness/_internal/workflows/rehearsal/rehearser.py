@@ -12,6 +12,8 @@ from multicast_harness._internal.analysis.verdicts.assumptions import Selector
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.errors import HostError, HostRefusedError, RuleRejectedError, ScenarioError
+from multicast_harness._internal.site.cluster import Program
+from multicast_harness._internal.workflows.rehearsal.given_steps import with_shared_copy
 from multicast_harness._internal.workflows.rehearsal.lab_daemon import describe_failed_start
 from multicast_harness._internal.workflows.rehearsal.multicast_timers import MulticastTimers
 from multicast_harness._internal.workflows.rehearsal.network import RehearsalNetwork
@@ -28,10 +30,12 @@ from multicast_harness._internal.workflows.rollout.needs.delivery import Health
 from multicast_harness._internal.workflows.rollout.ordering.procedures import (
     Procedure,
     find_rollback,
+    with_device_removed,
     with_full_stop,
     with_temporary_link,
 )
 from multicast_harness._internal.workflows.rollout.ordering.search import Goal, OrderSearch
+from multicast_harness._internal.workflows.rollout.ordering.steps import with_undo_versions
 from multicast_harness._internal.workflows.rollout.ordering.syntax import StepParser
 
 
@@ -67,11 +71,14 @@ class Trial:
 
     @property
     def harmful_step(self) -> int | None:
-        """The number of the first step that is not safe, or None."""
-        harmful = (number for number, result in enumerate(self.results) if result.harm and number)
-        return next(
-            (number for number in harmful if not self.results[number].slot.transition.is_impossible), None
-        )
+        """The number of the first step that is not safe or cannot be performed, or None."""
+        return next((number for number, result in enumerate(self.results) if result.harm and number), None)
+
+    @property
+    def evaluates_fencing(self) -> bool:
+        """Whether a safe result shows that no node is fenced. The fencing of cman is not evaluated."""
+        start = self.results[0].slot.transition.before
+        return bool(start.setting.policy) or start.config.program is not Program.CMAN
 
     @property
     def is_safe(self) -> bool:
@@ -115,7 +122,9 @@ class Rehearser:
         if given is None:
             self._on_progress("searching for a safe order")
             first, is_found = self._search(stops_nodes=False)
-        outcome = Outcome(main=self._rehearse(given or first), is_given=given is not None)
+        else:
+            first = with_shared_copy(given)
+        outcome = Outcome(main=self._rehearse(first), is_given=given is not None)
         if outcome.main.is_safe or not is_end_state_sound:
             return outcome
         for procedure, is_order in self._alternatives(has_order=is_found or given is not None):
@@ -171,6 +180,8 @@ class Rehearser:
                 yield procedure, True
         if OrderSearch(self._parser, self._goal).pending(self._start):
             self._on_progress("searching for a procedure")
+            if without_device := with_device_removed(self._parser, self._start, self._goal):
+                yield without_device, True
             if temporary := next(with_temporary_link(self._parser, self._start, self._goal), None):
                 yield temporary, False
             yield with_full_stop(self._parser, self._start, self._goal), False
@@ -184,12 +195,12 @@ class Rehearser:
         return self._trials[key]
 
     def _predict(self, procedure: Procedure, *, is_rollback: bool = False) -> Trial:
-        transitions = procedure.transitions
+        transitions = with_undo_versions(procedure.transitions)
         network = RehearsalNetwork([self._start, *(transition.after for transition in transitions)])
         slots = schedule(
             self._start, transitions, MulticastTimers(network), ends_with_restarts=not is_rollback
         )
-        is_armed = all(slot.transition.after.is_armed for slot in slots)
+        is_armed = all(slot.transition.after.can_fence for slot in slots)
         scenario = RehearsalScenario(slots, network, fences=self._can_fence and is_armed)
         results = tuple(predict(slots, scenario.assessments))
         trial = Trial(procedure=procedure, scenario=scenario, results=results, is_rollback=is_rollback)

@@ -236,7 +236,7 @@ class RehearsalScenario:
                 )
         last, final = self.slots[-1], self.assessments[-1]
         at_end = {"cluster": CLUSTER, "at": duration(last.check_s)}
-        if self._setting.policy and all(slot.transition.after.is_armed for slot in self.slots):
+        if self._setting.policy and all(slot.transition.after.can_fence for slot in self.slots):
             yield OneLine(at_end, since=duration(math.floor(self.slots[0].check_s)), fenced="none")
         are_links_met = not any(
             result.pairs

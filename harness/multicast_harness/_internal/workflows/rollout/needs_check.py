@@ -16,16 +16,12 @@ from multicast_harness._internal.workflows.rollout.needs.assessment import Asses
 from multicast_harness._internal.workflows.rollout.needs.catalogue import list_needs
 from multicast_harness._internal.workflows.rollout.needs.delivery import Health
 from multicast_harness._internal.workflows.rollout.needs.flows import NamedFlow
-from multicast_harness._internal.workflows.rollout.needs.state import cluster_nodes
+from multicast_harness._internal.workflows.rollout.needs.state import cluster_nodes, is_same_config
 from multicast_harness._internal.workflows.rollout.needs.versions import Versions, resolve_versions
 from multicast_harness._internal.workflows.rollout.ordering.differences import switch_differs
+from multicast_harness._internal.workflows.rollout.ordering.reloading import fixed_changes, reload_rejection
 from multicast_harness._internal.workflows.rollout.ordering.search import Goal, Order, OrderSearch
-from multicast_harness._internal.workflows.rollout.ordering.steps import (
-    Action,
-    fixed_changes,
-    is_same_config,
-    reload_rejection,
-)
+from multicast_harness._internal.workflows.rollout.ordering.steps import Action
 from multicast_harness._internal.workflows.rollout.ordering.syntax import StepParser
 
 _REHEARSE = "run mcast rehearse for a procedure"
@@ -207,7 +203,9 @@ class NeedsCheck:
         claim = f"every order of {steps} loses quorum"
         if not order.is_exhaustive:
             claim = f"no order of {steps} was found in which quorum holds"
-        if last.devices(Action.RESTART) and (
+        if order.transitions[-1].is_impossible:
+            claim = f"no order of {steps} can be performed"
+        elif last.devices(Action.RESTART) and (
             settings := list(fixed_changes(self._old_config, self._new_config))
         ):
             claim = f"a rolling restart splits the cluster, because of the new {settings[0]}"

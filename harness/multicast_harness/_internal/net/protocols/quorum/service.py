@@ -61,6 +61,11 @@ class QuorumService:
         return self._reported is not None and self._reported.quorate
 
     @property
+    def counts(self) -> tuple[int, int]:
+        """The total votes of the node's partition, and the highest expected votes of any member."""
+        return self._votes.votes, self._votes.expected_votes
+
+    @property
     def is_waiting(self) -> bool:
         """Whether wait_for_all withholds quorum from the node."""
         return self._votes.info().waiting

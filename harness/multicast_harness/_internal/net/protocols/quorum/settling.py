@@ -67,6 +67,11 @@ class SettledQuorum:
         """Whether a node has no quorum, and wait_for_all makes it wait for all other nodes."""
         return any(service.is_waiting for service in self._services.values())
 
+    @property
+    def counts(self) -> dict[str, tuple[int, int]]:
+        """The total and the expected votes that each node reports."""
+        return {name: service.counts for name, service in self._services.items()}
+
     def advance(self, rings: Rings) -> SettledQuorum:
         """Return the state after some rings have formed.
 

@@ -9,6 +9,7 @@ from itertools import groupby
 from multicast_harness._internal.workflows.rehearsal.instructions.cluster import (
     cluster_instructions,
     health_checks,
+    with_firewall_stopped,
 )
 from multicast_harness._internal.workflows.rehearsal.instructions.console import with_console_notes
 from multicast_harness._internal.workflows.rehearsal.instructions.firewalls import firewall_instructions
@@ -34,7 +35,8 @@ def step_instructions(transition: Transition) -> Instructions:
     """Return the commands that perform, check and undo a step."""
     found = Instructions()
     for write, part in _split_by_writer(transition):
-        found = found.then(write(part))
+        found = found.then(write(replace(part, undo_version=transition.undo_version)))
+    found = with_firewall_stopped(transition, found)
 
     before, after = transition.before, transition.after
     partial_states = list(_partial_states(transition))

@@ -210,7 +210,17 @@ def _ceph(state: SiteState, nodes: Sequence[str]) -> Iterator[Need]:
     for address, ports in ceph.monitors:
         for port in ports:
             _add_server(state, need, clients, str(address), port)
-    if ceph.monitors:
+    for address, ports in state.unlisted_monitors:
+        if not state.owner_of(address):
+            reason = (
+                f"no host has the address {address}, which Ceph's monitor map still contains; ceph.conf does "
+                "not move a monitor, so replace one monitor at a time while both networks work"
+            )
+            need.faults.append(Outcome(Health.BROKEN, reason))
+            continue
+        for port in ports:
+            _add_server(state, need, clients, str(address), port)
+    if ceph.monitors or state.unlisted_monitors:
         yield need
     networks = {PUBLIC: ceph.public_networks, CLUSTER: ceph.cluster_networks}
     for kind, subnets in networks.items():

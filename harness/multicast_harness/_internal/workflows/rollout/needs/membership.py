@@ -61,7 +61,7 @@ def incompatibility(own: ClusterConfig, other: ClusterConfig) -> str:
         "transport": (own.transport, other.transport),
         "encryption": ((own.knet.cipher, own.knet.hash), (other.knet.cipher, other.knet.hash)),
     }
-    if own.program is Program.CMAN or (own.transport is Transport.KNET and own.knet.hash != "none"):
+    if own.program is Program.CMAN:  # Corosync does not compare the names, even if it encrypts.
         settings["cluster name"] = own.name, other.name
     if own.transport is not Transport.KNET:
         settings["port"] = own.port, other.port
@@ -94,7 +94,7 @@ def derive_membership(
     votes = votes.advance(_rings(state, partitions, with_device))
     quorate = votes.quorate
     membership = Membership(partitions=tuple(partitions), quorate=quorate, fenced=(), votes=votes)
-    policy = state.setting.policy if state.is_armed else ""
+    policy = state.setting.policy if state.can_fence else ""
     # Pacemaker's quorate partitions race to fence each other, and a partition without quorum fences no node.
     is_race = membership.is_split_brain and policy != "proxmox"
     if not policy or (policy == "pacemaker" and not quorate):

@@ -33,6 +33,15 @@ class SharedAddress:
     is_unicast: bool = False
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ServiceFile:
+    """A ceph.conf or keepalived.conf. Two files are equal if they have the same lines of ``settings``."""
+
+    settings: tuple[str, ...]
+    source: str = field(compare=False)
+    text: str = field(compare=False, repr=False)
+
+
 @dataclass(frozen=True, eq=False, kw_only=True)
 class Setting:
     """The facts that hold throughout a rollout. ``nodes`` lists the nodes of all versions.
@@ -47,6 +56,8 @@ class Setting:
     vlans: frozenset[int]
     policy: str
     is_proxmox: bool
+    has_pacemaker: bool = False
+    """Whether the user has confirmed that the cluster runs Pacemaker. A guessed policy does not show it."""
     direct_cables: Mapping[Card, Card] = field(default_factory=dict)
     """The far end of each card that is cabled directly to another host."""
     flows: Sequence[NamedFlow] = ()
@@ -61,7 +72,8 @@ class SiteState:
     """The configuration that each device runs.
 
     ``files`` holds each node's corosync.conf, and ``running`` holds the configuration of each running
-    corosync. The devices in ``off`` have no power. Fencing is active if ``is_armed`` is true.
+    corosync. The devices in ``off`` have no power. ``is_armed`` is false while the HA services are stopped,
+    or while Pacemaker's fencing is disabled.
     """
 
     setting: Setting
@@ -74,6 +86,16 @@ class SiteState:
     shared_addresses: Sequence[SharedAddress]
     files: Mapping[str, ClusterConfig]
     running: Mapping[str, ClusterConfig]
+    shared_config: ClusterConfig
+    """The corosync.conf in /etc/pve, which matters only on Proxmox VE."""
+    members: frozenset[str]
+    """The nodes that have joined the cluster at any time, and therefore have its keys."""
+    service_files: Mapping[tuple[str, str], ServiceFile] = field(default_factory=dict)
+    """The files of Ceph and keepalived, by their host and name. The host of ceph.conf is empty."""
+    unlisted_monitors: tuple[tuple[Address, tuple[int, ...]], ...] = ()
+    """The monitors that a step has removed from ceph.conf. They remain in Ceph's monitor map."""
+    unfiltered: frozenset[str] = frozenset()
+    """The nodes on which the firewall of Proxmox VE is stopped."""
     off: frozenset[str] = frozenset()
     is_armed: bool = True
     outage: Outage = field(default_factory=Outage)
@@ -86,6 +108,18 @@ class SiteState:
     def config(self) -> ClusterConfig:
         """The corosync.conf of a version such as OLD or NEW, in which all nodes have the same file."""
         return next(iter(self.files.values()))
+
+    @property
+    def can_fence(self) -> bool:
+        """Whether a node without quorum can be reset. SBD's watchdog ignores ``stonith-enabled``."""
+        return self.is_armed or self.setting.policy == "sbd"
+
+    def last_running(self, node: str) -> ClusterConfig | None:
+        """Return the configuration with which corosync runs or last ran on a node, or None."""
+        state: SiteState | None = self
+        while state is not None and node not in state.running:
+            state = state.previous
+        return state.running[node] if state else None
 
     @cached_property
     def powered_hosts(self) -> dict[str, Host]:
@@ -126,7 +160,7 @@ class SiteState:
         """Return the firewall of a host, or None if the input has no rules for it."""
         own = self.firewalls.get(name)
         shared = self.shared_firewall if name in self.setting.nodes else None
-        if own is None and shared is None:
+        if (own is None and shared is None) or name in self.unfiltered:
             return None
         return _firewall(shared, own, self.hosts[name], self.files.get(name), self.management_address(name))
 
@@ -196,6 +230,13 @@ def parse_address(text: str) -> Address | None:
         return ip_address(text)
     except ValueError:
         return None
+
+
+def is_same_config(first: ClusterConfig | None, second: ClusterConfig | None) -> bool:
+    """Return whether two configurations exist and have the same settings."""
+    if first is None or second is None:
+        return False
+    return first is second or effective_settings(first) == effective_settings(second)
 
 
 def effective_settings(config: ClusterConfig) -> ClusterConfig:

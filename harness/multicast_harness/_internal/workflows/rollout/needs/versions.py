@@ -38,6 +38,7 @@ from multicast_harness._internal.workflows.rollout.edited_archives import has_ed
 from multicast_harness._internal.workflows.rollout.hosts.card_names import renamed_cards
 from multicast_harness._internal.workflows.rollout.hosts.state import inactive_interfaces
 from multicast_harness._internal.workflows.rollout.needs.flows import NamedFlow
+from multicast_harness._internal.workflows.rollout.needs.service_files import read_service_files
 from multicast_harness._internal.workflows.rollout.needs.state import (
     Setting,
     SharedAddress,
@@ -118,6 +119,8 @@ class _Resolver:
             cables = [*wirings[-1].cables.values(), *version[2].cables.values()]
             vlans |= reachable_vlans([*version[0].values(), *outside.values()], version[1], cables, links)
         is_proxmox = (policy or guessed) == "proxmox"
+        if fencing == "none" and self._sites[0].hosts:  # Plain corosync may set config_version too.
+            is_proxmox = has_proxmox_bridge(self._sites[0].devices)
         if self._clusters[0].program is Program.CMAN:
             is_proxmox = has_proxmox_bridge(self._sites[0].devices)
             if not is_proxmox:
@@ -129,6 +132,7 @@ class _Resolver:
             mlag_peers=wirings[-1].mlag_peers,
             policy=policy,
             is_proxmox=is_proxmox,
+            has_pacemaker=fencing in {"pacemaker", "sbd"},
             direct_cables=find_direct_cables(
                 [(own, wiring.cables) for own, wiring in zip(hosts, wirings, strict=True)]
             ),
@@ -167,6 +171,9 @@ class _Resolver:
             shared_addresses=tuple(self._shared_addresses(site)) or tuple(self._shared_addresses(old)),
             files=running,
             running=running,
+            shared_config=config,
+            members=frozenset(running),
+            service_files=read_service_files(old, self._nodes) | read_service_files(site, self._nodes),
         )
 
     def _firewalls(self, site: Site, hosts: Sequence[str]) -> SiteFirewalls:

@@ -2,29 +2,37 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.scenario.cluster_config.editing import with_link, with_version
+from multicast_harness._internal.scenario.cluster_config.editing import (
+    with_link,
+    with_version,
+    without_device,
+)
 from multicast_harness._internal.site.cluster import MAX_LINKS, ClusterConfig, Transport
+from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment
 from multicast_harness._internal.workflows.rollout.needs.state import (
     SiteState,
     cluster_nodes,
+    is_same_config,
     link_addresses,
 )
-from multicast_harness._internal.workflows.rollout.ordering import differences
-from multicast_harness._internal.workflows.rollout.ordering.search import Goal, OrderSearch
+from multicast_harness._internal.workflows.rollout.ordering import differences, proxmox
+from multicast_harness._internal.workflows.rollout.ordering.safety import predict_harm
+from multicast_harness._internal.workflows.rollout.ordering.search import (
+    Goal,
+    OrderSearch,
+    shared_firewall_step,
+)
 from multicast_harness._internal.workflows.rollout.ordering.steps import (
     Action,
     Operation,
     Step,
     Transition,
-    is_same_config,
     perform,
 )
 from multicast_harness._internal.workflows.rollout.ordering.syntax import (
-    CLUSTER_FW,
-    SERVICES,
     StepParser,
     raised_version,
 )
@@ -51,27 +59,42 @@ def with_temporary_link(parser: StepParser, start: SiteState, goal: Goal) -> Ite
             with_link(config, number, [addresses[node] for node in cluster_nodes(config)])
             for config in (old, new)
         )
-        first = with_version(first, old.version and old.version + 1)
-        second = with_version(second, first.version)
-        if not is_same_config(first, second):
-            second = with_version(second, first.version and first.version + 1)
         goals = (
             Goal(state=start, config=first, label=f"(old, {label})"),
-            replace(goal, config=second, label=f"(new, {label})"),
-            replace(
-                goal,
-                config=with_version(new, second.version and max(second.version + 1, new.version or 0)),
-                label=f"(new, without link {number})",
-            ),
+            replace(goal, config=with_version(second, old.version), label=f"(new, {label})"),
+            replace(goal, label=f"(new, without link {number})"),
         )
-        transitions: list[Transition] = []
-        for each in goals:
-            order = OrderSearch(parser, each).run(transitions[-1].after if transitions else start)
-            if order.harm:
-                break
-            transitions += order.transitions
-        else:
-            yield Procedure(title=f"a temporary corosync link in {subnet}", transitions=tuple(transitions))
+        if transitions := _reach_in_turn(parser, start, goals):
+            yield Procedure(title=f"a temporary corosync link in {subnet}", transitions=transitions)
+
+
+def with_device_removed(parser: StepParser, start: SiteState, goal: Goal) -> Procedure | None:
+    """Return a safe order in which Proxmox VE has no quorum device while nodes join or leave, or None."""
+    old, new = start.shared_config, goal.config
+    if not (start.setting.is_proxmox and proxmox.ToolEdits.between(old, new).is_device_in_the_way):
+        return None
+    goals = []
+    if old.quorum.device is not None:
+        goals.append(Goal(state=start, config=without_device(old), label="(old, without the quorum device)"))
+    if new.quorum.device is not None:
+        goals.append(replace(goal, config=without_device(new), label="(new, without the quorum device)"))
+    transitions = _reach_in_turn(parser, start, [*goals, goal])
+    title = "the removal of the quorum device while the nodes change"
+    return Procedure(title=title, transitions=transitions) if transitions else None
+
+
+def _reach_in_turn(parser: StepParser, start: SiteState, goals: Sequence[Goal]) -> tuple[Transition, ...]:
+    """Return a safe order that reaches each goal with a config_version that the nodes accept, or no steps."""
+    transitions: list[Transition] = []
+    for goal in goals:
+        state = transitions[-1].after if transitions else start
+        raised = raised_version(goal.config, state)
+        config = max(goal.config, raised, key=lambda each: each.version or 0)
+        order = OrderSearch(parser, replace(goal, config=config)).run(state)
+        if order.harm:
+            return ()
+        transitions += order.transitions
+    return tuple(transitions)
 
 
 def _spare_networks(start: SiteState, goal: Goal) -> Iterator[tuple[str, dict[str, str]]]:
@@ -92,6 +115,19 @@ def _spare_networks(start: SiteState, goal: Goal) -> Iterator[tuple[str, dict[st
 
 def with_full_stop(parser: StepParser, start: SiteState, goal: Goal) -> Procedure:
     """Return the procedure that stops the HA services and corosync on all nodes while everything changes."""
+    # /etc/pve is read-only meanwhile, so its firewall files change after the start, or else before the stop.
+    transitions = _full_stop(parser, start, goal, ())
+    first = shared_firewall_step(start, goal)
+    if first and not _is_safe(transitions):
+        alternative = _full_stop(parser, start, goal, first)
+        transitions = alternative if _is_safe(alternative) else transitions
+    return Procedure(title="a stop of the HA services and of corosync on all nodes", transitions=transitions)
+
+
+def _full_stop(
+    parser: StepParser, start: SiteState, goal: Goal, first: Sequence[str]
+) -> tuple[Transition, ...]:
+    """Return the steps of a full stop. ``first`` holds the words of a step that precedes it, if any."""
     transitions: list[Transition] = []
 
     def current() -> SiteState:
@@ -101,24 +137,45 @@ def with_full_stop(parser: StepParser, start: SiteState, goal: Goal) -> Procedur
         transitions.extend(perform(current(), step) for step in parser.parse(words, current()))
 
     target, verb = goal.state, goal.verb
+    if first:
+        add(*first)
     if start.running:
         add("stop", "corosync", "on", "all")
     for name in {**start.switches, **target.switches}:
         if differences.switch_differs(start, target, name):
             add(verb, name)
-    tests = (differences.cables_differ, differences.network_differs, differences.firewall_differs)
-    if hosts := [name for name in target.hosts if any(differs(start, target, name) for differs in tests)]:
-        add(verb, *hosts)
-    if differences.services_differ(start, target):
-        add(verb, SERVICES)
-    members = list(cluster_nodes(goal.config))
-    if not all(is_same_config(start.files.get(node), goal.config) for node in members):
+    for words in _host_steps(current(), target):
+        add(verb, *words)
+    listed = list(cluster_nodes(goal.config))
+    if not all(is_same_config(start.files.get(node), goal.config) for node in listed):
         transitions.append(perform(current(), _copy_to_all(verb, goal.config)))
-    add("start", "corosync", "on", *members)
-    if start.shared_firewall != target.shared_firewall:
-        add(verb, CLUSTER_FW)
-    return Procedure(
-        title="a stop of the HA services and of corosync on all nodes", transitions=tuple(transitions)
+    add("start", "corosync", "on", *(node for node in listed if not proxmox.must_join(start, node)))
+    remainder = OrderSearch(parser, goal, weighs_needs=False, ignores_harm=True).run(current())
+    return (*transitions, *remainder.transitions)
+
+
+def _host_steps(state: SiteState, target: SiteState) -> Iterator[Sequence[str]]:
+    """Yield the subjects of the steps that change the hosts, apart from their files in /etc/pve."""
+    tests = {"cables": differences.cables_differ, "network": differences.network_differs}
+    with_shared = [name for name in target.hosts if proxmox.host_file_differs(state, target, name)]
+    whole = []
+    for name in target.hosts:
+        is_changed = any(
+            test(state, target, name) for test in (*tests.values(), differences.firewall_differs)
+        )
+        if is_changed and name not in with_shared:
+            whole.append(name)
+    if whole:
+        yield whole
+    for part, differs in tests.items():
+        if names := [name for name in with_shared if differs(state, target, name)]:
+            yield (*names, part)
+
+
+def _is_safe(transitions: Sequence[Transition]) -> bool:
+    return not any(
+        predict_harm(each, Assessment(each.before), Assessment(each.after), frozenset())
+        for each in transitions
     )
 
 

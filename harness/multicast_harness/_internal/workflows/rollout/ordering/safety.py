@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from itertools import pairwise
 from typing import NamedTuple
 
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment
 from multicast_harness._internal.workflows.rollout.needs.membership import Membership
-from multicast_harness._internal.workflows.rollout.ordering.steps import Action, Transition
+from multicast_harness._internal.workflows.rollout.ordering.steps import Action, Transition, perform_in_turn
 from multicast_harness._internal.workflows.rollout.ordering.transients import list_phases, negotiation_s
 
 _LINK_RECOVERY_S = 3.0
@@ -47,7 +48,21 @@ def predict_harm(
         if stops_cluster or _is_harmed(before.membership, membership, excused):
             restarting = join_names(transition.step.devices(Action.RESTART))
             return Harm("all nodes lose quorum", f"too few nodes run while corosync restarts on {restarting}")
-    return _transient_harm(transition, before.membership, excused)
+    harm = _transient_harm(transition, before.membership, excused)
+    return harm or predict_pause_harm(transition, outsiders)
+
+
+def predict_pause_harm(transition: Transition, outsiders: frozenset[str]) -> Harm | None:
+    """Describe the harm of a pause within a step, whose commands are entered on one device at a time."""
+    if not transition.before.running and not transition.after.running:
+        return None
+    parts = perform_in_turn(transition)
+    for part, following in pairwise(parts):
+        if harm := predict_harm(part, Assessment(part.before), Assessment(part.after), outsiders):
+            waiting = following.step.operations[0].device or "the next node"
+            pause = f"the commands are entered one device at a time, and before those for {waiting}"
+            return Harm(f"{pause}, {harm.effect}", harm.cause)
+    return None
 
 
 def _transient_harm(transition: Transition, before: Membership, excused: frozenset[str]) -> Harm | None:

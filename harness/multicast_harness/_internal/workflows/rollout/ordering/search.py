@@ -9,20 +9,20 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
+from multicast_harness._internal.scenario.cluster_config.editing import with_version
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment
 from multicast_harness._internal.workflows.rollout.needs.delivery import Health
-from multicast_harness._internal.workflows.rollout.needs.state import SiteState, cluster_nodes
-from multicast_harness._internal.workflows.rollout.ordering import differences
+from multicast_harness._internal.workflows.rollout.needs.state import SiteState, cluster_nodes, is_same_config
+from multicast_harness._internal.workflows.rollout.ordering import differences, proxmox
+from multicast_harness._internal.workflows.rollout.ordering.reloading import reload_rejection, reloaded
 from multicast_harness._internal.workflows.rollout.ordering.safety import predict_harm
 from multicast_harness._internal.workflows.rollout.ordering.steps import (
     Action,
     Operation,
     Step,
     Transition,
-    is_same_config,
     perform,
-    reload_rejection,
 )
 from multicast_harness._internal.workflows.rollout.ordering.syntax import (
     CLUSTER_FW,
@@ -180,10 +180,14 @@ class OrderSearch:
         members = cluster_nodes(self._goal.config)
         yield from ((("stop", "corosync", "on", node),) for node in state.running if node not in members)
         yield from self._host_units(state, [] if is_complete else switches, is_complete=is_complete)
-        if differences.services_differ(state, goal):
+        if differences.services_differ(state, goal) or state.service_files != goal.service_files:
             yield ((verb, SERVICES),)
         if state.shared_firewall != goal.shared_firewall:
             yield ((verb, CLUSTER_FW),)
+        # If several firewall files keep the nodes from quorum, only one step for all of them repairs it.
+        together = shared_firewall_step(state, self._goal)
+        if together and not is_complete and not Assessment(state).membership.is_whole:
+            yield (together,)
         yield from self._corosync_units(state, is_complete=is_complete)
         yield from (((verb, name),) for name in switches)
 
@@ -200,9 +204,9 @@ class OrderSearch:
                 own.append((verb, host, "cables"))
             if differences.network_differs(state, goal, host):
                 own.append((verb, host, "network"))
-            firewall: list[_Words] = [(verb, host, "firewall")] * differences.firewall_differs(
-                state, goal, host
-            )
+            firewall: list[_Words] = []
+            if self._is_firewall_due(state, host, is_complete=is_complete):
+                firewall.append((verb, host, "firewall"))
             places = frozenset(
                 (cable.switch, bool(cable.port)) for card, cable in state.cables.items() if card.host == host
             )
@@ -221,38 +225,81 @@ class OrderSearch:
                 yield steps
                 yield from [(*own, *ports, *firewall)] * bool(own and ports)
                 yield from [(*firewall, *ports, *own)] * bool(firewall and (own or ports) and not is_complete)
-            if can_stop:
-                yield (("stop", "corosync", "on", host), *steps, ("start", "corosync", "on", host))
+            if not can_stop:
+                continue
+            stop, start = ("stop", "corosync", "on", host), ("start", "corosync", "on", host)
+            if proxmox.host_file_differs(state, goal, host):
+                yield (*firewall, stop, *ports, *own, start)
+                yield (stop, *ports, *own, start, *firewall)
+            else:
+                yield (stop, *steps, start)
+
+    def _is_firewall_due(self, state: SiteState, host: str, *, is_complete: bool) -> bool:
+        if not proxmox.host_file_differs(state, self._goal.state, host):
+            return differences.firewall_differs(state, self._goal.state, host)
+        # A node writes its host.fw once it runs corosync. The file of a node that leaves no longer matters.
+        return host in cluster_nodes(self._goal.config) and (is_complete or host in state.running)
+
+    def _config(self, state: SiteState) -> ClusterConfig:
+        """Return the corosync.conf to reach, whose config_version pvecm may have raised."""
+        config, shared = self._goal.config, state.shared_config
+        is_raised = state.setting.is_proxmox and (shared.version or 0) > (config.version or 0)
+        if is_raised and is_same_config(with_version(config, shared.version), shared):
+            return shared
+        return config
 
     def _corosync_units(self, state: SiteState, *, is_complete: bool) -> Iterator[_Unit]:
-        goal, config = self._goal, self._goal.config
+        goal, config = self._goal, self._config(state)
         members = cluster_nodes(config)
         running = [node for node in members if node in state.running]
         text = " ".join(filter(None, (goal.verb, config.file_name, goal.label)))
         outdated = [node for node in running if not is_same_config(state.files[node], config)]
         if state.running.keys() - members.keys() and not is_complete:
             return  # A node must leave before the others forget it.
+        install = Step(text=text, operations=tuple(distribute(state, config)))
         # Without quorum, /etc/pve is read-only, so each node needs a local copy and a restart.
         if outdated and outdated == running and Assessment(state).membership.quorate:
-            install = Step(text=text, operations=tuple(distribute(state, config)))
-            needs_reload = not (
-                state.setting.is_proxmox or reload_rejection(state.running[running[0]], config)
-            )
+            needs_reload = not state.setting.is_proxmox and _is_reloadable(state.running[running[0]], config)
             yield (install, ("reload", "corosync")) if needs_reload else (install,)
         elif outdated:
             yield (_copy(text, outdated, config),)
         if outdated:
             return
+
+        is_shared_behind = state.setting.is_proxmox and not is_same_config(state.shared_config, config)
         for node in members:
-            if node not in state.running and node not in state.off:
-                copy = [] if is_same_config(state.files.get(node), config) else [_copy(text, [node], config)]
-                yield (*copy, ("start", "corosync", "on", node))
+            if node in state.running or node in state.off:
+                continue
+            start = ("start", "corosync", "on", node)
+            if not proxmox.must_join(state, node) and not is_same_config(state.files.get(node), config):
+                yield (_copy(text, [node], config), start)
+            elif not (proxmox.must_join(state, node) and is_shared_behind) or is_complete:
+                yield (start,)
         stale = [node for node in running if not is_same_config(state.running[node], config)]
         # A node whose own address changes may have to restart before or after the others.
         is_moved = {node: cluster_nodes(state.running[node])[node] != members[node] for node in stale}
         firsts = {is_moved[node]: node for node in reversed(stale)}
         for node in stale if is_complete else sorted(firsts.values(), key=lambda node: not is_moved[node]):
             yield (("restart", "corosync", "on", node),)
+        if is_shared_behind and (is_complete or (not stale and proxmox.can_write(state))):
+            yield (install,)
+
+
+def shared_firewall_step(state: SiteState, goal: Goal) -> _Words:
+    """Return the words of one step that writes the changed firewall files of the running nodes to /etc/pve.
+
+    The result is empty if no file changes.
+    """
+    nodes = [node for node in state.running if proxmox.host_file_differs(state, goal.state, node)]
+    words: _Words = ("+", goal.verb, *nodes, "firewall") if nodes else ()
+    if state.shared_firewall != goal.state.shared_firewall:
+        words += ("+", goal.verb, CLUSTER_FW)
+    return words[1:]
+
+
+def _is_reloadable(running: ClusterConfig, file: ClusterConfig) -> bool:
+    """Return whether a reload succeeds, and applies any change."""
+    return not reload_rejection(running, file) and not is_same_config(reloaded(running, file), running)
 
 
 def _copy(text: str, nodes: Sequence[str], config: ClusterConfig) -> Step:

@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from enum import Enum, auto
+from itertools import groupby
 
-from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
-from multicast_harness._internal.site.cluster import ClusterConfig
+from multicast_harness._internal.scenario.cluster_config.editing import with_version
+from multicast_harness._internal.site.cluster import ClusterConfig, Program
 from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment
-from multicast_harness._internal.workflows.rollout.needs.state import (
-    SiteState,
-    cluster_nodes,
-    effective_settings,
-    link_addresses,
+from multicast_harness._internal.workflows.rollout.needs.state import SiteState, cluster_nodes
+from multicast_harness._internal.workflows.rollout.ordering import proxmox
+from multicast_harness._internal.workflows.rollout.ordering.reloading import (
+    fixed_changes,
+    reload_rejection,
+    reloaded,
 )
 
 
@@ -89,41 +91,135 @@ class Transition:
     is_impossible: bool = False
     interim: SiteState | None = None
     """The state while corosync restarts, if the step restarts it on any node."""
+    unfiltered: tuple[str, ...] = ()
+    """The nodes on which the firewall of Proxmox VE stops during the step, so that /etc/pve is writable."""
+    undo_version: int = 0
+    """The config_version of the step's undo, if it needs a higher one. See ``with_undo_versions``."""
 
 
 def perform(state: SiteState, step: Step) -> Transition:
-    """Return the effect of a step."""
-    transition = Transition(step=step, before=state, after=state)
+    """Return the effect of a step. The step ends at an operation that is impossible."""
+    transition = Transition(step=step, before=state, after=state, unfiltered=_unfiltered(state, step))
     for operation in step.operations:
         transition = _perform(transition, operation)
+        if transition.is_impossible:
+            break
     after = transition.after
     if after is state:
         return transition
     is_device_restart = bool(step.hold_s and step.devices(Action.POWER_OFF))
     after = replace(after, lasts_s=step.hold_s if is_device_restart else None)
-    restarting = step.devices(Action.RESTART)
-    if not restarting:
-        return replace(transition, after=replace(after, previous=state))
-    others = {node: config for node, config in after.running.items() if node not in restarting}
-    interim = replace(after, running=others, previous=state)
-    return replace(transition, interim=interim, after=replace(after, previous=interim))
+    interim = None
+    if restarting := step.devices(Action.RESTART):
+        others = {node: config for node, config in after.running.items() if node not in restarting}
+        interim = replace(after, running=others, previous=state)
+    after = proxmox.synchronised(replace(after, previous=interim or state))
+    return replace(transition, interim=interim, after=after)
+
+
+def perform_in_turn(transition: Transition) -> list[Transition]:
+    """Return the parts of a step between which an operator may pause.
+
+    Nodes that stop or start together form one part, because their HA services are stopped meanwhile.
+    """
+    nodes = transition.before.setting.nodes
+
+    def part_of(operation: Operation) -> object:
+        if operation.action in {Action.STOP, Action.POWER_OFF}:
+            return "down", operation.device in nodes
+        if operation.action in {Action.START, Action.POWER_ON}:
+            return "up"
+        return "copy" if operation.action is Action.COPY else id(operation)
+
+    groups = [tuple(group) for _, group in groupby(transition.step.operations, part_of)]
+    if len(groups) <= 1 or transition.unfiltered:
+        return [transition]
+    parts: list[Transition] = []
+    for operations in groups:
+        state = parts[-1].after if parts else transition.before
+        part = perform(state, replace(transition.step, operations=operations))
+        parts.append(replace(part, undo_version=transition.undo_version))
+    return parts
+
+
+def with_undo_versions(transitions: Sequence[Transition]) -> list[Transition]:
+    """Give each step a config_version for its undo, which is higher than those of all later steps and undos.
+
+    The same commands then work directly after the step, and after the later steps have been undone.
+    """
+    version = 0
+    for transition in transitions:
+        for config in (*transition.after.files.values(), transition.after.shared_config):
+            version = max(version, config.version or 0)
+    numbered = []
+    for transition in reversed(transitions):
+        before, after, step = transition.before, transition.after, transition.step
+        if step.devices(Action.DISTRIBUTE):
+            version += max(1, proxmox.ToolEdits.between(after.shared_config, before.shared_config).count)
+        elif step.devices(Action.COPY, Action.RELOAD) and before.config.program is Program.CMAN:
+            version += 1
+        numbered.append(replace(transition, undo_version=version))
+    return numbered[::-1]
+
+
+def _unfiltered(state: SiteState, step: Step) -> tuple[str, ...]:
+    """Return the nodes whose firewall must stop, because it withholds the quorum that its repair needs."""
+    if any(each.action not in {Action.FIREWALL, Action.SHARED_FIREWALL} for each in step.operations):
+        return ()
+    writers = [each.device for each in step.operations if _writes_shared_file(state, each)]
+    if all(proxmox.can_write(state, node) for node in writers):
+        return ()
+    after = state
+    for operation in step.operations:
+        after = _changed(after, operation)
+    return proxmox.firewalls_to_stop(state, replace(after, previous=state), writers)
+
+
+def _writes_shared_file(state: SiteState, operation: Operation) -> bool:
+    source = operation.source or state
+    if operation.action is Action.FIREWALL:
+        return proxmox.host_file_differs(state, source, operation.device)
+    if operation.action is Action.SERVICES:
+        return proxmox.ceph_file_differs(state, source)
+    return operation.action in {Action.DISTRIBUTE, Action.SHARED_FIREWALL}
 
 
 def _perform(done: Transition, operation: Operation) -> Transition:
     state, action, name = done.after, operation.action, operation.device
-    if action in {Action.DISTRIBUTE, Action.SHARED_FIREWALL} and not Assessment(state).membership.quorate:
-        return _impossible(done, "/etc/pve is read-only, because no node has quorum")
-    if action in {Action.DISTRIBUTE, Action.RELOAD}:
-        return _reload(done, operation)
+    if obstacle := _obstacle(done, operation):
+        return _impossible(done, obstacle)
+    if action is Action.DISTRIBUTE:
+        assert operation.config is not None
+        return _distribute(done, operation.config)
+    if action is Action.RELOAD:
+        return _reload(done)
     if action in {Action.RESTART, Action.START}:
-        return _start(done, name)
-    if name in state.off and action is not Action.POWER_ON:
-        return _impossible(done, f"{name} is off")
+        return _join(done, name) if proxmox.must_join(state, name) else _start(done, name)
+    if action is Action.DISARM and state.setting.policy == "sbd":
+        done = _with_remark(done, "the watchdog of SBD stays armed, because SBD ignores stonith-enabled")
     return replace(done, after=_changed(state, operation))
 
 
+def _obstacle(done: Transition, operation: Operation) -> str:
+    """Return the reason why an operation cannot be performed, or an empty string."""
+    state, action, name = done.after, operation.action, operation.device
+    if name in state.off and action is not Action.POWER_ON:
+        return f"{name} is off"
+    if _writes_shared_file(state, operation) and not (done.unfiltered or proxmox.can_write(state, name)):
+        return proxmox.describe_read_only(state, name)
+    if action is Action.COPY and operation.config is not None:
+        return proxmox.copy_obstacle(state, name, operation.config)
+    if action in {Action.DISARM, Action.ARM} and not (state.running or state.setting.is_proxmox):
+        return "the fencing of a stopped cluster cannot be changed"
+    return ""
+
+
+def _with_remark(done: Transition, remark: str) -> Transition:
+    return replace(done, remarks=(*done.remarks, remark))
+
+
 def _impossible(done: Transition, reason: str) -> Transition:
-    return replace(done, remarks=(*done.remarks, reason), is_impossible=True)
+    return replace(_with_remark(done, reason), is_impossible=True)
 
 
 def _changed(state: SiteState, operation: Operation) -> SiteState:  # noqa: PLR0911  one return per action
@@ -140,7 +236,7 @@ def _changed(state: SiteState, operation: Operation) -> SiteState:  # noqa: PLR0
         case Action.SHARED_FIREWALL:
             return replace(state, shared_firewall=source.shared_firewall)
         case Action.SERVICES:
-            return replace(state, ceph=source.ceph, shared_addresses=source.shared_addresses)
+            return _with_services(state, source)
         case Action.SWITCH:
             return _with_switch(state, operation)
         case Action.COPY:
@@ -169,14 +265,24 @@ def _with_switch(state: SiteState, operation: Operation) -> SiteState:
     return replace(state, switches=switches)
 
 
+def _with_services(state: SiteState, source: SiteState) -> SiteState:
+    in_map = (*state.unlisted_monitors, *(state.ceph.monitors if state.ceph else ()))
+    listed = dict(source.ceph.monitors if source.ceph else ())
+    return replace(
+        state,
+        ceph=source.ceph,
+        unlisted_monitors=tuple(monitor for monitor in in_map if monitor[0] not in listed),
+        shared_addresses=source.shared_addresses,
+        service_files=source.service_files,
+    )
+
+
 def _start(done: Transition, node: str) -> Transition:
     """Start corosync with the node's file. It exits if it meets a higher config_version."""
     state = done.after
     config = state.files.get(node)
-    if node in state.off or node not in state.hosts:
-        return _impossible(
-            done, f"{node} {'is off' if node in state.off else 'has no network configuration'}"
-        )
+    if node not in state.hosts:
+        return _impossible(done, f"{node} has no network configuration")
     if config is None or node not in cluster_nodes(config):
         return _impossible(done, f"{node} has no corosync.conf that lists it")
     running = {**state.running, node: config}
@@ -191,69 +297,62 @@ def _start(done: Transition, node: str) -> Transition:
             f"corosync on {node} exits, because its config_version {config.version} is lower than that of "
             "its peers"
         )
-        done = replace(done, remarks=(*done.remarks, remark), exited=(*done.exited, node))
-    return replace(done, after=replace(state, running=running))
+        done = replace(_with_remark(done, remark), exited=(*done.exited, node))
+    return replace(done, after=replace(state, running=running, members=state.members | {node}))
 
 
-def _reload(done: Transition, operation: Operation) -> Transition:
+def _join(done: Transition, node: str) -> Transition:
+    """Add a node as ``pvecm add`` does, which raises the config_version of the whole cluster."""
+    if obstacle := proxmox.join_obstacle(done.after, node):
+        return _impossible(done, obstacle)
+    shared = done.after.shared_config
+    config = with_version(shared, shared.version and shared.version + 1)
+    if config.version:
+        done = _with_remark(done, f"pvecm add raises config_version to {config.version}")
+    done = _distribute(done, config)
+    return _start(replace(done, after=replace(done.after, files={**done.after.files, node: config})), node)
+
+
+def _distribute(done: Transition, config: ClusterConfig) -> Transition:
+    """Write /etc/pve/corosync.conf, which replaces the files of the quorate nodes and reloads corosync."""
     state = done.after
+    edits = proxmox.ToolEdits.of(state, config)
+    if obstacle := edits.obstacle(state):
+        return _impossible(done, obstacle)
+    version = state.shared_config.version
+    if version and config.version and version < config.version < version + edits.count:
+        config = with_version(config, version + edits.count)
+        done = _with_remark(done, f"pvecm raises config_version to {config.version}")
+    files = dict(state.files)
+    for node in _reloading_nodes(state):
+        if proxmox.overwrites(config, files[node]):
+            files[node] = config
+    return _reload(replace(done, after=replace(state, files=files, shared_config=config)), state)
+
+
+def _reloading_nodes(state: SiteState) -> tuple[str, ...]:
+    """Return the partition that has quorum, or else the largest one."""
     membership = Assessment(state).membership
-    members = next((each for each in membership.partitions if membership.quorate.issuperset(each)), None)
-    members = members or next(iter(membership.partitions), None)
-    if members is None:
+    quorate = (members for members in membership.partitions if membership.quorate.issuperset(members))
+    return next(quorate, None) or next(iter(membership.partitions), ())
+
+
+def _reload(done: Transition, earlier: SiteState | None = None) -> Transition:
+    """Reload corosync. ``earlier`` is the state before the files changed, if they changed just now."""
+    state = done.after
+    members = _reloading_nodes(earlier or state)
+    if not members:
         return _impossible(done, "corosync is not running on any node")
-    files, running, remarks = dict(state.files), dict(state.running), list(done.remarks)
-    if operation.config is not None:
-        files |= dict.fromkeys(members, operation.config)
+    files, running, remarks = state.files, dict(state.running), list(done.remarks)
     for node in members:
         if rejection := reload_rejection(running[node], files[node]):
             remarks.append(f"corosync rejects the reload: {rejection}")
         else:
-            running[node] = _reloaded(running[node], files[node])
+            running[node] = reloaded(running[node], files[node])
             remarks += (
                 f"corosync ignores the new {name} until it restarts"
                 for name in fixed_changes(running[node], files[node])
             )
     reloader = next((node for node in members if node in cluster_nodes(files[node])), members[0])
-    after = replace(state, files=files, running=running)
+    after = replace(state, running=running)
     return replace(done, after=after, remarks=tuple(dict.fromkeys(remarks)), reloader=reloader)
-
-
-def reload_rejection(running: ClusterConfig, file: ClusterConfig) -> str:
-    """Return the reason why corosync would reject a whole reload, or an empty string."""
-    for node in cluster_nodes(running).keys() & cluster_nodes(file).keys():
-        old, new = (dict(cluster_nodes(config)[node].addresses) for config in (running, file))
-        for number in link_addresses(running, node).keys() & new.keys():
-            if old[number] != new[number]:
-                return f"it cannot change the address of an existing link ({node}, link {number})"
-    return ""
-
-
-def fixed_changes(running: ClusterConfig, file: ClusterConfig) -> Iterator[str]:
-    """Yield the changed settings that a running corosync ignores."""
-    settings: dict[str, tuple[object, object]] = {
-        "transport": (running.transport, file.transport),
-        "cluster_name": (running.name, file.name),
-        "netmtu": (running.net_mtu, file.net_mtu),
-        "mcastaddr": (running.group, file.group if running.transport is file.transport else running.group),
-        "mcastport": (running.port, file.port),
-    }
-    if running.major_version < CURRENT_VERSION:
-        settings["encryption"] = (running.knet.cipher, running.knet.hash), (file.knet.cipher, file.knet.hash)
-    return (name for name, (old, new) in settings.items() if old != new)
-
-
-def _reloaded(running: ClusterConfig, file: ClusterConfig) -> ClusterConfig:
-    if not any(fixed_changes(running, file)):
-        return file
-    kept = replace(file, transport=running.transport, name=running.name, net_mtu=running.net_mtu)
-    if running.major_version < CURRENT_VERSION:
-        kept = replace(kept, major_version=running.major_version, knet=running.knet)
-    return replace(kept, group=running.group, port=running.port)
-
-
-def is_same_config(first: ClusterConfig | None, second: ClusterConfig | None) -> bool:
-    """Return whether two configurations exist and have the same settings."""
-    if first is None or second is None:
-        return False
-    return first is second or effective_settings(first) == effective_settings(second)

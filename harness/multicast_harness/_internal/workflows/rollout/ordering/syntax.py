@@ -14,7 +14,7 @@ from multicast_harness._internal.scenario.cluster_config.editing import with_ver
 from multicast_harness._internal.scenario.source import duration
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.names import match_device_name
-from multicast_harness._internal.workflows.rollout.needs.state import SiteState, cluster_nodes
+from multicast_harness._internal.workflows.rollout.needs.state import SiteState, cluster_nodes, is_same_config
 from multicast_harness._internal.workflows.rollout.ordering import differences
 from multicast_harness._internal.workflows.rollout.ordering.steps import Action, Operation, Step
 
@@ -244,16 +244,13 @@ def distribute(state: SiteState, config: ClusterConfig) -> list[Operation]:
 
 def raised_version(config: ClusterConfig, state: SiteState) -> ClusterConfig:
     """Return an earlier configuration with a config_version that the nodes accept in a state."""
-    others = [each for each in state.files.values() if each.version]
-    highest = max(others, key=lambda each: each.version or 0, default=None)
-    if highest is None or highest.version is None or highest is config:
+    others = [*state.files.values(), state.shared_config]
+    highest = max(others, key=lambda each: each.version or 0)
+    if highest.version is None or highest is config:
         return config
-    same = with_version(config, highest.version)
-    return (
-        highest
-        if same.text == with_version(highest, None).text
-        else with_version(config, highest.version + 1)
-    )
+    if is_same_config(with_version(config, highest.version), highest):
+        return highest
+    return with_version(config, highest.version + 1)
 
 
 def _checked(action: Action, nodes: Sequence[str], state: SiteState) -> Sequence[str]:

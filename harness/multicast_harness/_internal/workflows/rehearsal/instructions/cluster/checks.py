@@ -1,0 +1,159 @@
+"""The checks of a cluster's votes, links and loaded settings.
+
+They read the output of the tools and not their exit codes, which changed in corosync 3.0.2.
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator, Sequence
+
+from multicast_harness._internal.site.cluster import ClusterConfig, Program, Transport
+from multicast_harness._internal.site.corosync_keys import Trait, has_trait, split_key
+from multicast_harness._internal.text import join_names
+from multicast_harness._internal.workflows.rehearsal.instructions.model import Commands
+from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment
+from multicast_harness._internal.workflows.rollout.needs.delivery import Health
+from multicast_harness._internal.workflows.rollout.needs.state import SiteState, cluster_nodes, link_addresses
+from multicast_harness._internal.workflows.rollout.ordering.steps import Action, Transition
+
+WAIT_S = 60
+LONG_WAIT_S = 300
+"""The time for a node to boot, or for the switches to learn the multicast groups again."""
+_VERSION_KEY = "totem.config_version"
+
+
+def await_lines(conditions: Sequence[str], limit_s: int = WAIT_S) -> tuple[str, ...]:
+    """Return the commands that test each condition once per second until it holds, or else fail."""
+    if not conditions:
+        return ()
+    loop = f'for try in $(seq {limit_s}); do eval "$1" && return; sleep 1; done'
+    function = f'await() {{ {loop}; echo "FAILED: $1" >&2; false; }}'
+    return (function, *(f"await {shlex.quote(condition)}" for condition in conditions))
+
+
+def await_block(nodes: Sequence[str], conditions: Sequence[str], limit_s: int = WAIT_S) -> Commands:
+    """Return a block that waits for some conditions."""
+    return Commands(tuple(nodes), await_lines(conditions, limit_s))
+
+
+def health_checks(transition: Transition) -> list[Commands]:
+    """Return the checks of the quorum, the votes and the links that follow every step."""
+    step, after = transition.step, transition.after
+    is_slow = bool(step.devices(Action.POWER_ON))
+    if any(config.transport.needs_multicast for config in after.running.values()):
+        is_slow |= not Assessment(transition.before).membership.is_whole
+    notes: tuple[str, ...] = ()
+    restarting = [name for name in step.devices(Action.POWER_OFF) if name in after.setting.nodes]
+    if restarting and after.lasts_s is not None:
+        notes = (f"This check succeeds only while corosync is down on {join_names(restarting)}.",)
+    return health_blocks(after, LONG_WAIT_S if is_slow else WAIT_S, notes)
+
+
+def health_blocks(state: SiteState, limit_s: int = WAIT_S, notes: tuple[str, ...] = ()) -> list[Commands]:
+    """Return the blocks that wait until each running node reports the predicted quorum, votes and links."""
+    assessment = Assessment(state)
+    membership = assessment.membership
+    links = []
+    if _are_all_links_up(assessment):
+        links.append('! corosync-cfgtool -s | grep -Eq "disconnected|connected: *0"')
+    nodes_by_condition: dict[str, list[str]] = {}
+    for node, (total, expected) in membership.votes.counts.items():
+        condition = _votes(state.running[node], total, expected, is_quorate=node in membership.quorate)
+        nodes_by_condition.setdefault(condition, []).append(node)
+    blocks = []
+    for condition, nodes in nodes_by_condition.items():
+        devices = tuple(sorted(nodes, key=state.setting.nodes.index))
+        blocks.append(Commands(devices, await_lines([condition, *links], limit_s), notes=notes))
+    return blocks
+
+
+def _votes(config: ClusterConfig, total: int, expected: int, *, is_quorate: bool) -> str:
+    if config.program is Program.CMAN:
+        # The expected votes are left out, because cman counts them differently from votequorum.
+        following = "Active subsystems" if is_quorate else "Activity [Bb]locked"
+        return f'cman_tool status | xargs | grep -q "Total votes: {total} .*Quorum: [0-9]* {following}"'
+    report = f"Quorate: {'Yes' if is_quorate else 'No'} .* Highest expected: {expected} Total votes: {total} "
+    return f'corosync-quorumtool -s | xargs | grep -q "{report}"'
+
+
+def _are_all_links_up(assessment: Assessment) -> bool:
+    """Return whether all listed nodes run kronosnet with the same links, and all links are healthy."""
+    running = assessment.state.running
+    for config in running.values():
+        if config.transport is not Transport.KNET or cluster_nodes(config).keys() != running.keys():
+            return False
+    if len({config.nodes for config in running.values()}) != 1 or not assessment.membership.is_whole:
+        return False
+    links = [need for name, need in assessment.needs.items() if name.startswith("link")]
+    is_ignored = any(name.startswith("link") for name in assessment.state.setting.ignored)
+    return not is_ignored and all(need.health is Health.HEALTHY for need in links)
+
+
+def has_version(config: ClusterConfig, version: int) -> str:
+    """Return the condition that the running daemon has a config_version."""
+    if config.program is Program.CMAN:
+        return f'cman_tool status | grep -qx "Config Version: {version}"'
+    return _has_key(_VERSION_KEY, str(version))
+
+
+def loaded_conditions(node: str, old: ClusterConfig | None, new: ClusterConfig) -> list[str]:
+    """Return the conditions that show that a node runs new instead of old."""
+    conditions = []
+    if new.version and (old is None or old.version != new.version):
+        conditions.append(has_version(new, new.version))
+    if old is None or new.program is Program.CMAN:
+        return conditions
+    return [*conditions, *_changed_keys(old, new), *_changed_flags(old, new), *_changed_links(node, old, new)]
+
+
+def _has_key(key: str, value: str) -> str:
+    return f'corosync-cmapctl | grep -qx "{key} (.*) = {value}"'
+
+
+def _changed_keys(old: ClusterConfig, new: ClusterConfig) -> Iterator[str]:
+    before, after = dict(old.settings), dict(new.settings)
+    for key in {**before, **after}:
+        if (
+            key == _VERSION_KEY
+            or before.get(key) == after.get(key)
+            or has_trait(*split_key(key), Trait.LOCAL)
+        ):
+            continue
+        if key in after:
+            yield _has_key(key, after[key])
+        elif not key.startswith("totem.interface."):  # Corosync stores defaults for these keys.
+            yield f"! {_has_key(key, before[key])}"
+
+
+def _flags(config: ClusterConfig) -> dict[str, bool]:
+    """Return the flags of corosync-quorumtool, except those that depend on a conflict between options."""
+    options = config.quorum
+    flags = {"LastManStanding": options.last_man_standing, "AllowDownscale": options.allow_downscale}
+    if options.wait_for_all is not None or not config.two_node:
+        flags["WaitForAll"] = bool(options.wait_for_all)
+    if not options.auto_tie_breaker:
+        flags |= {"2Node": config.two_node, "AutoTieBreaker": False}
+    elif options.wait_for_all or sum(node.votes for node in config.nodes) % 2 == 0:
+        flags["AutoTieBreaker"] = True
+    return flags
+
+
+def _changed_flags(old: ClusterConfig, new: ClusterConfig) -> Iterator[str]:
+    before = _flags(old)
+    for flag, is_set in _flags(new).items():
+        # Corosync 2 may keep the wait_for_all that two_node has implied, until it restarts.
+        is_implied = flag == "WaitForAll" and old.quorum.wait_for_all == new.quorum.wait_for_all
+        if before.get(flag) != is_set and not is_implied:
+            yield f'{"" if is_set else "! "}corosync-quorumtool -s | grep -q "^Flags:.* {flag}"'
+
+
+def _changed_links(node: str, old: ClusterConfig, new: ClusterConfig) -> Iterator[str]:
+    before, after = link_addresses(old, node), link_addresses(new, node)
+    for number, address in after.items():
+        if number not in before:
+            yield f'corosync-cfgtool -s | grep -q "^LINK ID {number}"'
+        elif address is not None and address != before[number]:
+            yield f'corosync-cfgtool -s | grep -qw "{address}"'
+    for number in sorted(before.keys() - after.keys()):
+        yield f'! corosync-cfgtool -s | grep -q "^LINK ID {number}"'

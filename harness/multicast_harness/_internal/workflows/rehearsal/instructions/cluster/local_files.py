@@ -1,0 +1,238 @@
+"""The commands that install a node's own corosync.conf or cluster.conf, and that reload it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from multicast_harness._internal.scenario.cluster_config.editing import (
+    file_text,
+    key_file,
+    text_with_version,
+    with_version,
+)
+from multicast_harness._internal.secrets import HIDDEN
+from multicast_harness._internal.site.cluster import ClusterConfig, Program
+from multicast_harness._internal.workflows.rehearsal.instructions import files
+from multicast_harness._internal.workflows.rehearsal.instructions.cluster import services
+from multicast_harness._internal.workflows.rehearsal.instructions.cluster.checks import (
+    await_block,
+    has_version,
+    health_blocks,
+    loaded_conditions,
+)
+from multicast_harness._internal.workflows.rehearsal.instructions.files import FileChange, quote
+from multicast_harness._internal.workflows.rehearsal.instructions.model import Commands, Instructions
+from multicast_harness._internal.workflows.rollout.needs.state import SiteState, cluster_nodes, is_same_config
+from multicast_harness._internal.workflows.rollout.ordering import proxmox
+from multicast_harness._internal.workflows.rollout.ordering.reloading import reload_rejection
+from multicast_harness._internal.workflows.rollout.ordering.steps import Action, Transition
+
+CERTIFICATES = "/etc/corosync/qdevice/net/nssdb"
+SERVER_NOTE = "The nodes need corosync-qdevice, and {host} needs corosync-qnetd and must accept SSH as root."
+
+
+def local_path(config: ClusterConfig) -> str:
+    """Return the path from which a node reads its configuration."""
+    return "/etc/cluster/cluster.conf" if config.program is Program.CMAN else "/etc/corosync/corosync.conf"
+
+
+def install_block(node: str, change: FileChange, validation: Sequence[str] = ()) -> Commands:
+    """Return the block that installs a file, which has no lines if nothing changes."""
+    lines = files.change_lines([change], validation) if change.has_effect else []
+    notes = tuple(files.file_notes(change))
+    return Commands((node,), tuple(lines), notes=notes, files=(files.step_file(change),))
+
+
+def revert_block(
+    node: str, path: str, current: ClusterConfig, earlier: ClusterConfig, commands: Sequence[str] = ()
+) -> Commands:
+    """Return the block that installs an earlier configuration. commands run just before it is installed.
+
+    The current file may have any config_version, because the undo of a later step may have raised it.
+    """
+    note = f"Restores the previous settings in {path}"
+    note += f", with config_version {earlier.version}." if earlier.version else "."
+    change = _from_any_version(path, current, earlier)
+    lines = files.change_lines([change], commands)
+    return Commands((node,), tuple(lines), notes=(note,), files=(files.step_file(change),))
+
+
+def _from_any_version(path: str, current: ClusterConfig, new: ClusterConfig) -> FileChange:
+    # The guard of a file skips a line with a hidden value.
+    old = text_with_version(current, HIDDEN) if current.version else file_text(current)
+    return FileChange(path=path, old=old, new=file_text(new))
+
+
+def login_address(state: SiteState, node: str) -> str:
+    """Return the address or name with which another node reaches a node."""
+    address = state.management_address(node) if node in state.hosts else None
+    return str(address or node)
+
+
+# --- copies -------------------------------------------------------------------------------------------------
+
+
+def copy_instructions(transition: Transition) -> Instructions:
+    """Return the instructions that give some nodes a local file, without loading it."""
+    before, after = transition.before, transition.after
+    nodes = transition.step.devices(Action.COPY)
+    new = after.files[nodes[0]]
+    preparation = preparation_instructions(before, before.files.get(nodes[0], before.shared_config), new)
+    commands, checks, undo, reloads, obstacles = [], [], [], [], []
+    for node in nodes:
+        old, new = before.files.get(node), after.files[node]
+        change = FileChange(path=local_path(new), old=old and file_text(old), new=file_text(new))
+        if not change.has_effect:
+            continue
+        commands.append(install_block(node, change))
+        checks.append(Commands((node,), tuple(files.check_lines(change))))
+        obstacles += files.file_obstacles(change)
+        if old is not None and old.program is Program.CMAN:
+            undo.append(revert_block(node, change.path, new, with_version(old, transition.undo_version)))
+        elif old is not None and before.setting.is_proxmox:
+            undo.append(revert_block(node, change.path, new, old))
+        else:
+            undo.append(Commands((node,), tuple(files.undo_lines([change]))))
+        if old is not None and is_same_config(before.running.get(node), old) and old.version != new.version:
+            reloads.append(_version_reload(transition, node))
+    own = Instructions(
+        commands=tuple(commands),
+        checks=tuple(checks),
+        undo=(*undo, *reloads),
+        obstacles=tuple(dict.fromkeys(obstacles)),
+    )
+    return preparation.then(own)
+
+
+def _version_reload(transition: Transition, node: str) -> Commands:
+    """Return the block that makes a node's running config_version equal to that of its restored file.
+
+    The undo of a later restart leaves the higher version running, and a node with a lower one could not join.
+    """
+    old = transition.before.files[node]
+    version = transition.undo_version if old.program is Program.CMAN else old.version
+    reload = services.reload_command(transition.before)
+    if not version:
+        return Commands((node,), (f"if corosync-cmapctl | grep -q ^totem.config_version; then {reload}; fi",))
+    return Commands((node,), (f"{has_version(old, version)} || {reload}",))
+
+
+def preparation_instructions(
+    state: SiteState, old: ClusterConfig, new: ClusterConfig, *, has_certificates: bool = False
+) -> Instructions:
+    """Return the instructions for the key and the certificates that a new configuration needs."""
+    nodes = [node for node in cluster_nodes(new) if node in state.members and node not in state.off]
+    commands, obstacles = [], []
+    if state.setting.is_proxmox and old.name != new.name:
+        obstacles.append("Proxmox VE has no procedure that renames a cluster")
+    if key_file(new) not in {"", key_file(old)} and not state.setting.is_proxmox:
+        note = "All nodes need the same key. If there is none, run corosync-keygen on one node, and copy it."
+        commands.append(Commands(tuple(nodes), (f"test -s {quote(key_file(new))}",), notes=(note,)))
+    device = new.quorum.device
+    if device is not None and proxmox.needs_certificates(old, new) and not has_certificates:
+        if proxmox.uses_tls(old):
+            obstacles.append("the quorum device needs new certificates; remove it, and then add it again")
+        words = " ".join(map(quote, (new.name, device.host, *(login_address(state, node) for node in nodes))))
+        line = f"test -d {CERTIFICATES} || corosync-qdevice-net-certutil -Q -n {words}"
+        commands.append(Commands(tuple(nodes[:1]), (line,), notes=(SERVER_NOTE.format(host=device.host),)))
+    return Instructions(commands=tuple(commands), obstacles=tuple(obstacles))
+
+
+def key_blocks(state: SiteState, node: str, config: ClusterConfig) -> list[Commands]:
+    """Return the block that copies the key and the certificates of a member to a new node."""
+    members = [name for name in (*state.running, *cluster_nodes(config)) if name in state.members]
+    if not members:
+        return []
+    address = login_address(state, members[0])
+    host = f"[{address}]" if ":" in address else address
+    paths = [key_file(config), CERTIFICATES if proxmox.uses_tls(config) else ""]
+    lines = []
+    for path in filter(None, paths):
+        folder = quote(f"{path.rpartition('/')[0]}/")
+        lines += [f"mkdir -p {folder}", f"scp -rp {quote(f'root@{host}:{path}')} {folder}"]
+    return [Commands((node,), tuple(lines))]
+
+
+# --- loading ------------------------------------------------------------------------------------------------
+
+
+def with_earlier_files(
+    transition: Transition, wanted: Mapping[str, ClusterConfig], blocks: Sequence[Commands]
+) -> list[Commands]:
+    """Surround some blocks of an undo, so that corosync loads the wanted settings instead of its file.
+
+    The file is put back afterwards, because the step did not change it.
+    """
+    state = transition.after
+    first, last = [], []
+    for node, config in wanted.items():
+        file = state.files[node]
+        if is_same_config(config, file):
+            continue
+        change = _from_any_version(local_path(file), file, config)
+        commands = []
+        has_later_versions = file.version == config.version and file.version != transition.undo_version
+        if state.setting.is_proxmox and file.version and has_later_versions:
+            # The undo of a later step may have raised the version of the cluster.
+            version = "version=$(awk '$1 == \"config_version:\" { print $2 }' $backup/old)"
+            commands = [version, 'sed -i "s/config_version:.*/config_version: $version/" $backup/new']
+        note = f"Installs the previous settings in {change.path}, until corosync has loaded them."
+        first.append(Commands((node,), tuple(files.change_lines([change], commands)), notes=(note,)))
+        note = f"Puts back the {file.file_name} that the node had before the step."
+        last.append(Commands((node,), tuple(files.undo_lines([change])), notes=(note,)))
+    return [*first, *blocks, *last]
+
+
+def reload_instructions(transition: Transition) -> Instructions:
+    """Return the instructions that reload corosync on all members of a ring."""
+    before, after, node = transition.before, transition.after, transition.reloader
+    command = services.reload_command(before)
+    notes: tuple[str, ...] = ()
+    if rejection := reload_rejection(before.running[node], before.files[node]):
+        command, notes = f"{command} || true", (f"Corosync rejects this reload, because {rejection}.",)
+    wanted = {name: before.running[name] for name in changed_nodes(before, after)}
+    if services.Stack.of(before) is services.Stack.CMAN:  # Only cman rejects a lower version.
+        wanted = {name: with_version(config, transition.undo_version) for name, config in wanted.items()}
+    undo = []
+    if wanted:
+        reload = Commands((node,), (services.reload_command(before),))
+        blocks = [reload, *loaded_blocks(after, before, wanted), *device_blocks(after, before)]
+        undo = [*with_earlier_files(transition, wanted, blocks), *health_blocks(before)]
+    entries = cluster_nodes(before.running[node])
+    left = [
+        entry.name or name
+        for name, entry in entries.items()
+        if name not in cluster_nodes(after.running[node])
+    ]
+    commands = [Commands((node,), (command, *services.forget_lines(before, left)), notes=notes)]
+    if devices := device_blocks(before, after):
+        commands += [*loaded_blocks(before, after), *devices]
+    return Instructions(
+        commands=tuple(commands), checks=tuple(loaded_blocks(before, after)), undo=tuple(undo)
+    )
+
+
+def changed_nodes(before: SiteState, after: SiteState) -> list[str]:
+    """Return the nodes that keep running, but with other settings."""
+    nodes = [node for node in after.running if node in before.running]
+    return [node for node in nodes if not is_same_config(before.running[node], after.running[node])]
+
+
+def loaded_blocks(
+    before: SiteState, after: SiteState, configs: Mapping[str, ClusterConfig] | None = None
+) -> list[Commands]:
+    """Return the blocks that wait until a reload has taken effect. configs overrides those of after."""
+    blocks = []
+    for node in changed_nodes(before, after):
+        config = (configs or after.running)[node]
+        blocks.append(await_block([node], loaded_conditions(node, before.running[node], config)))
+    return blocks
+
+
+def device_blocks(before: SiteState, after: SiteState) -> list[Commands]:
+    """Return the blocks that start, stop or restart the quorum device after a reload."""
+    blocks = []
+    for node in changed_nodes(before, after):
+        lines = services.device_lines(before.running[node], after.running[node])
+        blocks.append(Commands((node,), tuple(lines)))
+    return [block for block in blocks if block.lines]

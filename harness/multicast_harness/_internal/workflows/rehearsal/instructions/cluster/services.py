@@ -1,0 +1,249 @@
+"""The commands that start and stop corosync, its quorum device and the HA services."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from enum import Enum, auto
+
+from multicast_harness._internal.site.cluster import ClusterConfig, Program
+from multicast_harness._internal.workflows.rehearsal.instructions.files import quote
+from multicast_harness._internal.workflows.rehearsal.instructions.model import Commands
+from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment
+from multicast_harness._internal.workflows.rollout.needs.state import SiteState, cluster_nodes
+
+_HAS_PACEMAKER = "[ -e /var/lib/pacemaker/cib/cib.xml ]"
+_HAS_RGMANAGER = "[ -x /etc/init.d/rgmanager ]"
+_DEVICE = "corosync-qdevice"
+_PROXMOX_UNITS = ("pve-ha-lrm", "pve-ha-crm")
+"""The HA services in the order in which they stop. An LRM keeps its watchdog until a CRM has answered it."""
+_ORDER_NOTE = "Wait until this has finished on all of these nodes. Otherwise, a node may be fenced."
+
+
+class Stack(Enum):
+    """The software that manages a cluster."""
+
+    PROXMOX = auto()
+    PCS = auto()
+    SYSTEMD = auto()
+    """Corosync, with Pacemaker on the nodes that turn out to have its configuration."""
+    CMAN = auto()
+
+    @classmethod
+    def of(cls, state: SiteState) -> Stack:
+        """Return the software of a site."""
+        if state.config.program is Program.CMAN:
+            return cls.CMAN
+        if state.setting.is_proxmox:
+            return cls.PROXMOX
+        return cls.PCS if state.setting.has_pacemaker else cls.SYSTEMD
+
+
+def _only_if(condition: str, command: str) -> str:
+    return f"if {condition}; then {command}; fi"
+
+
+def _in_phases(nodes: Sequence[str], phases: Sequence[str]) -> list[Commands]:
+    """Return blocks in which all nodes complete each command before any node begins the next one."""
+    if len(nodes) == 1:
+        return [Commands(tuple(nodes), tuple(phases))]
+    blocks = []
+    for number, command in enumerate(phases, 1):
+        blocks.append(
+            Commands(tuple(nodes), (command,), notes=(_ORDER_NOTE,) if number < len(phases) else ())
+        )
+    return blocks if nodes else []
+
+
+# --- stopping -----------------------------------------------------------------------------------------------
+
+
+def _manager_stops(state: SiteState) -> list[str]:
+    match Stack.of(state):
+        case Stack.PROXMOX:
+            return [f"systemctl stop {unit}" for unit in _PROXMOX_UNITS] if state.is_armed else []
+        case Stack.PCS:
+            return ["systemctl stop pacemaker"]
+        case Stack.SYSTEMD:
+            return [_only_if(_HAS_PACEMAKER, "systemctl stop pacemaker")]
+        case Stack.CMAN:
+            return [_only_if(_HAS_RGMANAGER, "service rgmanager stop")] if state.is_armed else []
+
+
+def stop_blocks(state: SiteState, nodes: Sequence[str]) -> list[Commands]:
+    """Return the blocks that stop the HA services on some nodes, and only then corosync."""
+    match Stack.of(state):
+        case Stack.PCS:
+            last = "pcs cluster stop" if _keeps_majority(state, nodes) else "pcs cluster stop --force"
+            if len(nodes) == 1:
+                return _in_phases(nodes, [last])
+        case Stack.CMAN:
+            last = "service cman stop"
+        case _:
+            last = "systemctl stop corosync"
+    return _in_phases(nodes, [*_manager_stops(state), last])
+
+
+def shutdown_blocks(state: SiteState, nodes: Sequence[str], command: str) -> list[Commands]:
+    """Return the blocks that shut some nodes down. A single node stops its services in the right order."""
+    return _in_phases(nodes, [*_manager_stops(state), command] if len(nodes) > 1 else [command])
+
+
+def _keeps_majority(state: SiteState, nodes: Sequence[str]) -> bool:
+    """Return whether pcs agrees to stop some nodes. It counts the votes, and ignores any tie breaker."""
+    counts = Assessment(state).membership.votes.counts
+    if not nodes or any(node not in counts for node in nodes):
+        return False
+    config = state.running[nodes[0]]
+    total, expected = counts[nodes[0]]
+    remaining = total - sum(entry.votes for name, entry in cluster_nodes(config).items() if name in nodes)
+    return remaining > (0 if config.two_node else expected // 2)
+
+
+def stopped_conditions(state: SiteState) -> list[str]:
+    """Return the conditions that hold on a node after stop_blocks."""
+    if Stack.of(state) is Stack.CMAN:
+        return ["! cman_tool status >/dev/null 2>&1"]
+    units = _PROXMOX_UNITS if Stack.of(state) is Stack.PROXMOX else ()
+    return [f"! systemctl -q is-active {unit}" for unit in (*units, "corosync")]
+
+
+# --- starting -----------------------------------------------------------------------------------------------
+
+
+def start_blocks(state: SiteState, nodes: Sequence[str], earlier: SiteState) -> list[Commands]:
+    """Return the blocks that start corosync on some nodes as it runs in state, and then the HA services.
+
+    Pacemaker starts last, because it fences the nodes that are missing when it gains quorum.
+    """
+    stack = Stack.of(state)
+    blocks, managers = [], []
+    for node in nodes:
+        config = state.running.get(node) or state.files[node]
+        device = device_lines(earlier.last_running(node), config, is_stopped=True)
+        manager = _manager_starts(state, is_new=node not in earlier.members)
+        if stack is Stack.CMAN:
+            note = "Do not wait for one node before you begin on the next one, because cman waits for quorum."
+            blocks.append(Commands((node,), ("service cman start",), notes=(note,) if nodes[1:] else ()))
+        elif stack is Stack.PCS and len(nodes) == 1:
+            return [Commands((node,), (*manager, *device))]
+        else:
+            blocks.append(Commands((node,), ("systemctl start corosync", *device)))
+        managers.append(Commands((node,), tuple(manager)))
+    if len(nodes) == 1:
+        return [Commands(tuple(nodes), (*blocks[0].lines, *managers[0].lines))]
+    return [*blocks, *managers]
+
+
+def _manager_starts(state: SiteState, *, is_new: bool = False) -> list[str]:
+    match Stack.of(state):
+        case Stack.PROXMOX:
+            return ["systemctl start pve-ha-crm pve-ha-lrm"] if state.is_armed else []
+        case Stack.PCS:
+            return ["pcs cluster start"]
+        case Stack.SYSTEMD:
+            condition = "command -v pacemakerd >/dev/null" if is_new else _HAS_PACEMAKER
+            return [_only_if(condition, "systemctl start pacemaker")]
+        case Stack.CMAN:
+            return [
+                _only_if(_HAS_RGMANAGER, "service rgmanager start") if state.is_armed else "fence_tool leave"
+            ]
+
+
+def restart_block(state: SiteState, node: str, earlier: SiteState) -> Commands:
+    """Return the block that restarts corosync on a node, so that it runs as in state."""
+    if Stack.of(state) is Stack.PROXMOX:
+        device = device_lines(
+            earlier.running[node], state.running.get(node, state.files[node]), is_stopped=True
+        )
+        return Commands((node,), ("systemctl restart corosync", *device))
+    (stop,), (start,) = stop_blocks(earlier, [node]), start_blocks(state, [node], earlier)
+    return Commands((node,), (*stop.lines, *start.lines))
+
+
+def started_conditions(state: SiteState) -> list[str]:
+    """Return the conditions for the HA services of a node after start_blocks."""
+    match Stack.of(state):
+        case Stack.PROXMOX:
+            return [
+                f"{'' if state.is_armed else '! '}systemctl -q is-active {unit}" for unit in _PROXMOX_UNITS
+            ]
+        case Stack.PCS:
+            return ["systemctl -q is-active pacemaker"]
+        case Stack.SYSTEMD:
+            return [_only_if(_HAS_PACEMAKER, "systemctl -q is-active pacemaker")]
+        case Stack.CMAN:
+            running = _only_if(_HAS_RGMANAGER, "service rgmanager status >/dev/null")
+            is_in_domain = 'fence_tool ls | grep -q "^member count"'
+            return [is_in_domain, running] if state.is_armed else [f"! {is_in_domain}"]
+
+
+def device_lines(old: ClusterConfig | None, new: ClusterConfig, *, is_stopped: bool = False) -> list[str]:
+    """Return the commands that make corosync-qdevice follow a configuration that corosync has loaded.
+
+    The daemon stops with corosync, but does not start with it, and it reads its settings only at its start.
+    """
+    had_device = old is not None and old.quorum.device is not None
+    if new.quorum.device is None:
+        return [f"systemctl disable --now {_DEVICE}"] if had_device else []
+    if old is None or not had_device:
+        # An enabled device would also start corosync at boot.
+        enable = _only_if("systemctl -q is-enabled corosync", f"systemctl enable {_DEVICE}")
+        return [enable, f"systemctl start {_DEVICE}"]
+    if is_stopped:
+        return [f"systemctl start {_DEVICE}"]
+    return [f"systemctl restart {_DEVICE}"] if _device_settings(old) != _device_settings(new) else []
+
+
+def _device_settings(config: ClusterConfig) -> dict[str, str]:
+    return {key: value for key, value in config.settings if key.startswith("quorum.device.")}
+
+
+# --- the whole cluster --------------------------------------------------------------------------------------
+
+
+def fencing_blocks(state: SiteState, earlier: SiteState) -> list[Commands]:
+    """Return the blocks that arm or disarm fencing, so that it is as in state."""
+    nodes, stack = list(state.running), Stack.of(state)
+    if state.is_armed == earlier.is_armed:
+        return []
+    if stack in {Stack.PCS, Stack.SYSTEMD}:
+        value = str(state.is_armed).lower()
+        command = f"pcs property set stonith-enabled={value}"
+        if stack is Stack.SYSTEMD:
+            command = _only_if(_HAS_PACEMAKER, f"crm_attribute --name stonith-enabled --update {value}")
+        return [Commands((_quorate_node(state),), (command,))]
+    if stack is Stack.PROXMOX:
+        return _in_phases(nodes, _manager_starts(state) if state.is_armed else _manager_stops(earlier))
+    if state.is_armed:
+        return _in_phases(nodes, ["fence_tool join", *_manager_starts(state)])
+    return _in_phases(nodes, [*_manager_stops(earlier), "fence_tool leave"])
+
+
+def fencing_conditions(state: SiteState) -> list[str]:
+    """Return the conditions that hold on each running node after fencing_blocks."""
+    if Stack.of(state) in {Stack.PROXMOX, Stack.CMAN}:
+        return started_conditions(state)
+    query = f"crm_attribute --name stonith-enabled --query --quiet | grep -qx {str(state.is_armed).lower()}"
+    return [query if Stack.of(state) is Stack.PCS else _only_if(_HAS_PACEMAKER, query)]
+
+
+def _quorate_node(state: SiteState) -> str:
+    quorate = Assessment(state).membership.quorate
+    return min(state.running, key=lambda node: node not in quorate)
+
+
+def reload_command(state: SiteState) -> str:
+    """Return the command that makes all members of a ring reload their files."""
+    commands = {Stack.PCS: "pcs cluster reload corosync", Stack.CMAN: "cman_tool version -r -S"}
+    return commands.get(Stack.of(state), "corosync-cfgtool -R")
+
+
+def forget_lines(state: SiteState, names: Sequence[str]) -> list[str]:
+    """Return the commands that make Pacemaker forget the nodes which corosync no longer lists."""
+    match Stack.of(state):
+        case Stack.PCS:
+            return [f"pcs cluster node clear {quote(name)}" for name in names]
+        case Stack.SYSTEMD:
+            return [_only_if(_HAS_PACEMAKER, f"crm_node --force --remove {quote(name)}") for name in names]
+        case _:
+            return []

@@ -1,0 +1,231 @@
+"""Select the instructions for each part of a step that concerns the cluster software or the power."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from multicast_harness._internal.scenario.cluster_config.editing import with_version
+from multicast_harness._internal.site.cluster import ClusterConfig
+from multicast_harness._internal.text import join_names
+from multicast_harness._internal.workflows.rehearsal.instructions.cluster import (
+    local_files,
+    services,
+    shared_file,
+)
+from multicast_harness._internal.workflows.rehearsal.instructions.cluster.applications import (
+    application_instructions,
+)
+from multicast_harness._internal.workflows.rehearsal.instructions.cluster.checks import (
+    LONG_WAIT_S,
+    await_block,
+    health_blocks,
+    loaded_conditions,
+)
+from multicast_harness._internal.workflows.rehearsal.instructions.model import (
+    CommandKind,
+    Commands,
+    Instructions,
+)
+from multicast_harness._internal.workflows.rollout.needs.state import SiteState
+from multicast_harness._internal.workflows.rollout.ordering import proxmox
+from multicast_harness._internal.workflows.rollout.ordering.steps import (
+    Action,
+    Transition,
+    perform,
+    perform_in_turn,
+    with_undo_versions,
+)
+
+
+def cluster_instructions(transition: Transition) -> Instructions:
+    """Return the instructions for a step that only concerns the cluster software or the power of devices."""
+    if transition.is_impossible:
+        return Instructions(obstacles=transition.remarks[-1:])
+    if not transition.undo_version:
+        (transition,) = with_undo_versions([transition])
+    found = Instructions()
+    parts = perform_in_turn(transition)
+    for part in parts:
+        own = _part_instructions(part)
+        if part is not parts[-1] and part.step.devices(Action.RESTART, Action.START):
+            own = replace(own, commands=(*own.commands, *health_blocks(part.after)))
+        found = found.then(own)
+    return found
+
+
+def _part_instructions(part: Transition) -> Instructions:
+    writers = {
+        Action.COPY: local_files.copy_instructions,
+        Action.RELOAD: local_files.reload_instructions,
+        Action.DISTRIBUTE: shared_file.distribute_instructions,
+        Action.SERVICES: application_instructions,
+        Action.DISARM: _fencing,
+        Action.ARM: _fencing,
+        Action.STOP: _stop,
+        Action.POWER_OFF: _stop,
+        Action.RESTART: _restart,
+        Action.START: _start,
+        Action.POWER_ON: _start,
+    }
+    return writers[part.step.operations[0].action](part)
+
+
+def _fencing(part: Transition) -> Instructions:
+    before, after = part.before, part.after
+    checks = [await_block([node], services.fencing_conditions(after)) for node in after.running]
+    return Instructions(
+        commands=tuple(services.fencing_blocks(after, before)),
+        checks=tuple(checks),
+        undo=tuple(services.fencing_blocks(before, after)),
+    )
+
+
+def _stop(part: Transition) -> Instructions:
+    before, after, step = part.before, part.after, part.step
+    stopped, switched_off = step.devices(Action.STOP), step.devices(Action.POWER_OFF)
+    commands = services.stop_blocks(before, stopped)
+    commands += _power_off_blocks(before, switched_off, restarts=after.lasts_s is not None)
+    checks = [
+        await_block([node], services.stopped_conditions(after)) for node in stopped if node not in after.off
+    ]
+
+    nodes = [node for node in before.running if node not in after.running]
+    undo = _power_on_blocks(before, switched_off, restarts=False)
+    undo += local_files.with_earlier_files(
+        part, _earlier_configs(part, nodes), services.start_blocks(before, nodes, after)
+    )
+    undo += health_blocks(before, LONG_WAIT_S) if switched_off else health_blocks(before)
+    return Instructions(commands=tuple(commands), checks=tuple(checks), undo=tuple(undo))
+
+
+def _start(part: Transition) -> Instructions:
+    before, after, step = part.before, part.after, part.step
+    nodes, switched_on = step.devices(Action.START, Action.RESTART), step.devices(Action.POWER_ON)
+    joining = [node for node in nodes if proxmox.must_join(before, node)]
+    commands = _power_on_blocks(after, switched_on, restarts=before.lasts_s is not None)
+    if joining:
+        commands += _join_blocks(part)
+    else:
+        for node in nodes:
+            if node not in before.members:
+                commands += local_files.key_blocks(before, node, after.files[node])
+        commands += services.start_blocks(after, nodes, before)
+
+    undo = services.stop_blocks(after, [node for node in nodes if node not in switched_on])
+    undo += _power_off_blocks(after, switched_on, restarts=False)
+    return Instructions(commands=tuple(commands), checks=_started_checks(part, nodes), undo=tuple(undo))
+
+
+def _join_blocks(part: Transition) -> list[Commands]:
+    """Return the blocks that start some nodes of Proxmox VE, of which the new ones join one at a time."""
+    blocks = []
+    state = replace(part.before, off=part.after.off)
+    for operation in part.step.operations:
+        if operation.action is Action.POWER_ON:
+            continue
+        own = perform(state, replace(part.step, operations=(operation,)))
+        if proxmox.must_join(state, operation.device):
+            blocks += shared_file.join_blocks(own, operation.device)
+        else:
+            blocks += services.start_blocks(own.after, [operation.device], state)
+        blocks += health_blocks(own.after)
+        state = own.after
+    return blocks
+
+
+def _restart(part: Transition) -> Instructions:
+    before, after = part.before, part.after
+    (node,) = part.step.devices(Action.RESTART)
+    if node not in before.running:
+        return _start(part)
+    if node in after.running:
+        back = [services.restart_block(before, node, after)]
+    else:
+        back = services.start_blocks(before, [node], after)
+    undo = local_files.with_earlier_files(part, _earlier_configs(part, [node]), back)
+    # A restart may change no setting, so it records the new process for the check.
+    record = f"/run/mcast-restart-{_position(before)}"
+    restart = services.restart_block(after, node, before)
+    return Instructions(
+        commands=(replace(restart, lines=(*restart.lines, f"pidof corosync > {record}")),),
+        checks=_started_checks(part, [node], [f"pidof corosync | cmp -s - {record}"]),
+        undo=(*undo, *health_blocks(before)),
+    )
+
+
+def _position(state: SiteState) -> int:
+    """Return a number that differs for each state of a rollout."""
+    position = 1
+    while state.previous is not None:
+        state, position = state.previous, position + 1
+    return position
+
+
+def _earlier_configs(part: Transition, nodes: Sequence[str]) -> dict[str, ClusterConfig]:
+    """Return the settings that some nodes ran before a step, with a version with which they can join."""
+    configs = {}
+    for node in nodes:
+        earlier = part.before.running[node]
+        known = (earlier, part.after.files[node], *part.after.running.values())
+        configs[node] = with_version(earlier, max(config.version or 0 for config in known) or None)
+    return configs
+
+
+def _started_checks(
+    part: Transition, nodes: Sequence[str], further: Sequence[str] = ()
+) -> tuple[Commands, ...]:
+    checks = []
+    for node in nodes:
+        if config := part.after.running.get(node):
+            conditions = loaded_conditions(node, part.before.last_running(node), config)
+            checks.append(
+                await_block([node], [*further, *conditions, *services.started_conditions(part.after)])
+            )
+    return tuple(checks)
+
+
+def _power_off_blocks(state: SiteState, devices: Sequence[str], *, restarts: bool) -> list[Commands]:
+    nodes = [name for name in devices if name in state.setting.nodes]
+    command = "reboot" if restarts else "poweroff"
+    if services.Stack.of(state) is not services.Stack.CMAN:
+        command = f"systemctl {command}"
+    blocks = services.shutdown_blocks(state, nodes, command)
+    if blocks and state.setting.is_proxmox:
+        note = "This stops the guests, so first migrate those that must keep running."
+        blocks[0] = replace(blocks[0], notes=(note, *blocks[0].notes))
+    if others := [name for name in devices if name not in nodes]:
+        line = f"{'Restart' if restarts else 'Switch off'} {join_names(others)}."
+        blocks.append(Commands(tuple(others), (line,), CommandKind.MANUAL))
+    return blocks
+
+
+def _power_on_blocks(state: SiteState, devices: Sequence[str], *, restarts: bool) -> list[Commands]:
+    """Return the blocks that bring some devices back, so that their HA services are as in state."""
+    if not devices:
+        return []
+    names = join_names(devices)
+    line = f"Wait for the restart of {names}." if restarts else f"Switch on {names}, and wait for the boot."
+    blocks = [Commands(tuple(devices), (line,), CommandKind.MANUAL)]
+    nodes = tuple(name for name in devices if name in state.running)
+    if nodes and not state.is_armed and services.Stack.of(state) is services.Stack.PROXMOX:
+        # The HA services start at boot.
+        blocks.append(Commands(nodes, ("systemctl stop pve-ha-lrm", "systemctl stop pve-ha-crm")))
+    return blocks
+
+
+def with_firewall_stopped(transition: Transition, found: Instructions) -> Instructions:
+    """Stop the firewall of Proxmox VE around a step's commands, if /etc/pve is read-only because of it."""
+    nodes = transition.unfiltered
+    if not nodes:
+        return found
+    note = "The firewall keeps /etc/pve read-only. These nodes have no firewall until the end of the step."
+    stop = Commands(nodes, ("pve-firewall stop",), notes=(note,))
+    start = Commands(nodes, ("pve-firewall start",))
+    opened = replace(transition.before, unfiltered=frozenset(nodes), previous=transition.before)
+    return replace(
+        found,
+        commands=(stop, *health_blocks(opened), *found.commands, start),
+        checks=(*found.checks, await_block(nodes, ["pve-firewall status | grep -q running"])),
+        undo=(stop, *found.undo, start),
+    )
