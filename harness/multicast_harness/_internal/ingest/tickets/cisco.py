@@ -14,11 +14,20 @@ from multicast_harness._internal.ingest.configs.syntax.blocks import statements
 from multicast_harness._internal.ingest.configs.syntax.clauses import Statement
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.tickets import cisco_syntax as syntax
+from multicast_harness._internal.ingest.tickets.cisco_access_lists import (
+    NUMBERED_RULE,
+    RESEQUENCE,
+    RULE,
+    is_access_list,
+    numbered_header,
+    sequenced_entries,
+    split_sequence,
+)
 from multicast_harness._internal.ingest.tickets.cisco_syntax import setting_key
 from multicast_harness._internal.ingest.tickets.editor import Command, CommandError, Editor, Entry
 from multicast_harness._internal.ingest.tickets.status import LineStatus
 from multicast_harness._internal.site.devices import Device, Port
-from multicast_harness._internal.site.vlan_ranges import vlans
+from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
 
 _IOS, _NXOS, _EOS = "cisco-ios", "cisco-nxos", "arista-eos"
 _INDENTS = {_IOS: " ", _NXOS: "  ", _EOS: "   "}
@@ -27,13 +36,13 @@ _LOGICAL_TYPES = ("Vlan", "Loopback", "Tunnel", "Vxlan", "nve")
 _INTERFACE = re.compile(r"interface ([A-Za-z-]+) ?(\d[\d/.:]*)")
 _VLANS = re.compile(r"(vlan (?:configuration )?)(\d[\d, -]*)")
 _ALLOWED = "switchport trunk allowed vlan"
-_LAG_SETTING = re.compile(r"switchport(?:$| mode| access| trunk)|mtu")
-"""Matches the settings that IOS and NX-OS copy from a port channel to its members."""
 _LAG_VLANS = ("switchport mode", "switchport access vlan", "switchport trunk native vlan", _ALLOWED)
 _UNKNOWN_EFFECT = re.compile(
     r"(?:do|show|reload|copy|write|erase|clear|configure|commit|rollback|abort|end|exit|vlan database"
     r"|ip access-list resequence|no feature (?:lacp|vpc|interface-vlan|pim|nv))(?: |$)|vxlan .*\bremove "
 )
+_LIST_SETTING = re.compile(r"(?:no )?(?:statistics|counters|fragment|ignore|description)")
+"""Matches the commands in an access list that are not entries."""
 _MACROS = {"switchport host": ("switchport mode access", "spanning-tree portfast", "no channel-group")}
 _ERASES = (
     (
@@ -60,6 +69,11 @@ class CiscoEditor(Editor):
         self._uses_indentation = False
         """Whether the commands of the open mode are indented, so that an unindented command is global."""
         self._edited_members: dict[Entry, tuple[Command, ...]] = {}
+        self._saved: set[str] = set()
+        """The lines that another version of the configuration contains."""
+        self._saved_headers: set[str] = set()
+        self._numbered_lists: dict[Entry, str] = {}
+        """The lists that the device saves as global ``access-list`` lines, with their numbers."""
         self._comments = [
             Entry(text=line.text, origin=line.number) for line in lines if re.match(r"! ?\w", line.text)
         ]
@@ -77,8 +91,10 @@ class CiscoEditor(Editor):
                     self.entries.append(blocks[header])
                 self._load(blocks[header], statement.children)
         # Older releases of IOS do not save the sequence numbers of access lists.
-        rules = (entry.text for context, entry in _walk(self.entries) if "access-list" in "".join(context))
-        self._numbers_rules = platform != _IOS or any(_split_sequence(rule)[0] for rule in rules)
+        rules = (
+            entry.text for context, entry in walk_entries(self.entries) if "access-list" in "".join(context)
+        )
+        self._numbers_rules = platform != _IOS or any(split_sequence(rule)[0] for rule in rules)
 
     def _load(self, block: Entry, children: Sequence[Statement]) -> None:
         for child in children:
@@ -90,28 +106,53 @@ class CiscoEditor(Editor):
             block.children.append(Entry(text=text, origin=child.line.number))
             self._load(block.children[-1], child.children)
 
+    def learn(self, other: CiscoEditor) -> None:
+        """Learn from another version which ports and modes exist, and which ``no`` commands are saved."""
+        self._saved.update(entry.text for _, entry in walk_entries(other.entries))
+        self._saved_headers.update(entry.text for entry in (*self.entries, *other.entries) if entry.children)
+        present = {entry.text for entry in self.entries}
+        for entry in other.entries:
+            if self.is_physical(entry.text) and entry.text not in present:
+                self.entries.append(Entry(text=entry.text))
+
     def lines(self) -> list[tuple[str, Entry]]:
         """Return the configuration, after the comments that may identify its platform."""
-        entries = _walk([*self._comments, *self.entries])
+        entries = walk_entries([*self._comments, *self.entries])
         return [(_INDENTS[self._platform] * len(context) + entry.text, entry) for context, entry in entries]
 
     def settings(self) -> Iterator[tuple[str, Entry]]:
         """Yield each line that does not state a default, after the headers of its blocks."""
-        for context, entry in _walk(self.entries):
-            is_implied = self._platform != _IOS and entry.text == "switchport mode access"
-            if not (is_implied or syntax.DEFAULT.fullmatch(entry.text)):
-                yield " / ".join((*context, entry.text)), entry
+        numbers = {block.text: number for block, number in self._numbered_lists.items()}
+        for context, entry in walk_entries(self.entries):
+            text = entry.text
+            if context and is_access_list(context[0]) and not self._numbers_rules:
+                text = split_sequence(text)[1]
+            if self.is_default(text) or entry in self._numbered_lists:
+                continue
+            if context and context[0] in numbers:
+                yield f"access-list {numbers[context[0]]} {text}", entry
+            else:
+                yield " / ".join((*context, text)), entry
+
+    def is_default(self, text: str) -> bool:
+        """Return whether a line only states a default."""
+        is_implied = self._platform != _IOS and text == "switchport mode access"
+        return is_implied or syntax.DEFAULT.fullmatch(text) is not None
 
     def finish(self) -> None:
         """Report the commands that leave a member with other VLAN settings than its port channel."""
         super().finish()
         for lag in self.entries if self._platform != _EOS else ():
-            for member in self._members(lag):
-                if member in self._edited_members and _vlan_settings(member) != _vlan_settings(lag):
+            for member in self.members(lag):
+                if member in self._edited_members and self._vlan_lines(member) != self._vlan_lines(lag):
                     reason = (
                         f"the VLAN settings differ from those of {lag.text}, which can suspend the member"
                     )
                     self._doubt(reason, self._edited_members[member])
+
+    def _vlan_lines(self, port: Entry) -> set[str]:
+        lines = (child.text for child in port.children if setting_key(child.text) in _LAG_VLANS)
+        return {line for line in lines if not self.is_default(line)}
 
     # --- modes ----------------------------------------------------------------------------------------------
 
@@ -140,12 +181,22 @@ class CiscoEditor(Editor):
             self._modes.clear()
             self.is_live = text == "commit" or (text in {"end", "^Z"} and self.is_live)
             return LineStatus.SAVE if text == "commit" else LineStatus.NAVIGATION
-        if _UNKNOWN_EFFECT.match(text):
+        if self._platform in RESEQUENCE and (match := RESEQUENCE[self._platform].fullmatch(text)):
+            self._modes.clear()
+            self._resequence(self._access_list(match["family"], match["name"]), match["numbers"])
+            return LineStatus.NO_EFFECT
+        if _UNKNOWN_EFFECT.match(text) and not self._is_unused_feature(text.removeprefix("no feature ")):
             raise CommandError("the effect of this command on the configuration is unknown")
         mode = self._modes[-1] if self._modes else None
         self._configure(text, indent)
         enters_mode = bool(self._modes) and self._modes[-1] is not mode and not text.startswith("no ")
         return LineStatus.NAVIGATION if enters_mode else LineStatus.NO_EFFECT
+
+    def _is_unused_feature(self, name: str) -> bool:
+        settings = syntax.FEATURE_SETTINGS.get(name)
+        if settings is None:
+            return False
+        return not any(settings.match(entry.text) for _, entry in walk_entries(self.entries))
 
     def _configure(self, text: str, indent: int) -> None:
         setting = re.sub(r"^(?:no|default) ", "", text)
@@ -207,12 +258,17 @@ class CiscoEditor(Editor):
     def _configure_globally(self, text: str, setting: str, indent: int) -> None:
         if syntax.PORT_ONLY.match(setting):
             raise CommandError("this command is outside an interface or VLAN")
+        is_block = syntax.BLOCK.match(setting) or setting in self._saved_headers
+        if is_access_list(setting):
+            self.group_numbered_list(setting.rsplit(maxsplit=1)[-1])
         if setting.startswith("shutdown vlan "):
             for header in self._headers(setting.removeprefix("shutdown ")):
                 self._set(self._block(self.entries, header).children, text.partition(" vlan")[0])
-        elif re.match(r"no access-list \d+ ", text):  # deletes the whole list, even if it names one entry
-            self._set(self.entries, " ".join(text.split()[:3]))
-        elif not syntax.BLOCK.match(setting) or text.startswith("no monitor session"):
+        elif re.match(r"access-list \d+(?: |$)", setting):
+            self._edit_numbered_list(text, setting.split()[1])
+        elif match := syntax.match_vlan_set(text):
+            self._set_for_vlans(match, is_removal=text != setting)
+        elif not is_block or text.startswith("no monitor session"):
             for part in self._headers(text):
                 self._set(self.entries, part)
         elif text == setting:
@@ -253,22 +309,23 @@ class CiscoEditor(Editor):
         block = next((entry for entry in parent if entry.text == header), None)
         if block is not None:
             return block
-        if self._is_physical(header):
+        if self.is_physical(header):
             self._doubt(f"the configuration has no {header}")
         # Devices list VLANs and port channels before the physical ports.
         is_early = header.startswith(("vlan ", f"interface {_LAGS[self._platform]}"))
-        ports = (index for index, entry in enumerate(parent) if is_early and self._is_physical(entry.text))
+        ports = (index for index, entry in enumerate(parent) if is_early and self.is_physical(entry.text))
         block = self._insert(parent, header, next(ports, None))
         if self._platform == _NXOS and header.startswith("interface Vlan"):
             self._insert(block.children, "shutdown")
         return block
 
-    def _is_physical(self, header: str) -> bool:
+    def is_physical(self, header: str) -> bool:
+        """Return whether a line opens the block of a port, which can be neither created nor deleted."""
         match = _INTERFACE.fullmatch(header)
         logical = {kind.lower() for kind in (*_LOGICAL_TYPES, _LAGS[self._platform])}
         return match is not None and match[1].lower() not in logical and "." not in match[2]
 
-    def _members(self, lag: Entry) -> list[Entry]:
+    def members(self, lag: Entry) -> list[Entry]:
         """Return the member ports of a block, or an empty list if the block is not a port channel."""
         match = _INTERFACE.fullmatch(lag.text)
         if match is None or match[1].lower() != "port-channel":
@@ -277,9 +334,9 @@ class CiscoEditor(Editor):
         return [port for port in self.entries if any(c.text.split()[:2] == command for c in port.children)]
 
     def _delete(self, block: Entry) -> None:
-        if self._is_physical(block.text):
+        if self.is_physical(block.text):
             raise CommandError("a physical interface cannot be deleted")
-        for member in self._members(block) if self._platform != _EOS else ():
+        for member in self.members(block) if self._platform != _EOS else ():
             self._set(member.children, "no channel-group")
             if self._platform == _IOS:
                 self._set(member.children, "shutdown")  # IOS prevents a loop through the former members
@@ -295,11 +352,14 @@ class CiscoEditor(Editor):
                 self._change(child, default)
             else:
                 self._remove(block.children, [child])
-            self._copy_setting(block, self._members(block), setting_key(child.text))
+            self._copy_setting(block, self.members(block), setting_key(child.text))
 
     def _configure_block(self, block: Entry, text: str) -> None:
         children, key = block.children, setting_key(text.removeprefix("default "))
-        if "access-list" in block.text.split()[:2]:
+        if is_access_list(block.text) and self._platform == _EOS and text.startswith("resequence"):
+            self._resequence(block, text.removeprefix("resequence"))
+            return
+        if is_access_list(block.text) and not _LIST_SETTING.match(text):
             self._edit_access_list(children, text)
             return
         is_routed = any(child.text == "no switchport" for child in children)
@@ -316,7 +376,7 @@ class CiscoEditor(Editor):
             self._join_lag(block, text)
         else:
             self._set(children, text)
-        self._copy_setting(block, self._members(block), key)
+        self._copy_setting(block, self.members(block), key)
         if key in {*_LAG_VLANS, "channel-group"} and _find(children, "channel-group"):
             self._edited_members[block] = self._causes
 
@@ -325,6 +385,12 @@ class CiscoEditor(Editor):
         header = f"interface {_LAGS[self._platform]}{text.split()[1]}"
         is_new = all(entry.text != header for entry in self.entries)
         lag = self._block(self.entries, header)
+        for member in self.members(lag):
+            mode = _find(member.children, "channel-group")[-1].text
+            if syntax.channel_protocol(mode) != syntax.channel_protocol(text):
+                raise CommandError(
+                    'a port channel cannot change its protocol; enter "no channel-group" on all members first'
+                )
         self._set(port.children, text.replace(" force", ""))
         if is_new or " force" in text:
             source, target = (port, lag) if is_new else (lag, port)
@@ -333,7 +399,7 @@ class CiscoEditor(Editor):
 
     def _copy_setting(self, source: Entry, targets: Sequence[Entry], key: str) -> None:
         """Copy a setting that a port channel shares with its members. EOS does not copy settings."""
-        for target in targets if _LAG_SETTING.match(key) and self._platform != _EOS else ():
+        for target in targets if syntax.LAG_SETTING.match(key) and self._platform != _EOS else ():
             values = _find(source.children, key)
             self._put(target.children, key, values[-1].text if values else "")
 
@@ -346,11 +412,12 @@ class CiscoEditor(Editor):
         # The querier of a VLAN follows the global setting unless the VLAN overrides it.
         querier = syntax.VLAN_QUERIER.fullmatch(setting)
         is_inherited = querier is not None and bool(_find(block, querier[1] + querier[2]))
+        is_saved = text in self._saved or syntax.ON_BY_DEFAULT.match(setting)
         if any(entry.text == text for entry in block):
             self._put(block, key, text)
         elif syntax.DEFAULT.fullmatch(text):
             self._put(block, key, text if self._platform == _NXOS and text in _NXOS_DEFAULTS else "")
-        elif text == setting or (is_no and (is_inherited or syntax.ON_BY_DEFAULT.match(setting))):
+        elif text == setting or (is_no and (is_inherited or is_saved)):
             if not is_no and any(syntax.may_replace(text, entry.text) for entry in block):
                 self._doubt("this command may replace a similar line; remove that line first if it does")
             self._put(block, key, text)
@@ -389,33 +456,112 @@ class CiscoEditor(Editor):
             block, _ALLOWED, "" if syntax.DEFAULT.fullmatch(line) else line, is_cumulative=is_cumulative
         )
 
+    def _set_for_vlans(self, command: re.Match[str], *, is_removal: bool) -> None:
+        """Apply a command that matches ``VLAN_SET``. It changes only the VLANs that it names."""
+        named = vlans(command["vlans"])
+        if named is None:
+            raise CommandError("this is not a valid VLAN list")
+        start, value = command["start"], command.string[command.end("vlans") :]
+        missing = () if is_removal else named
+        for entry in list(self.entries):
+            own = syntax.match_vlan_set(entry.text)
+            if own is None or (own["start"], own["keyword"]) != (start, command["keyword"]):
+                continue
+            own_value = own.string[own.end("vlans") :]
+            before = set(vlans(own["vlans"]) or ())
+            after = before.difference(named)
+            if own_value == value:
+                after.update(missing)
+                missing = ()
+            if not after:
+                self._remove(self.entries, [entry])
+            elif after != before:
+                self._change(entry, f"{start}{format_ranges(after)}{own_value}", is_cumulative=True)
+        if missing:
+            self._insert(self.entries, f"{start}{format_ranges(missing)}{value}")
+
+    # --- access lists ---------------------------------------------------------------------------------------
+
+    def group_numbered_list(self, number: str) -> None:
+        """Turn the global lines of a numbered list into a block, in which single entries can be edited."""
+        header = numbered_header(number) if number.isdecimal() else ""
+        rules = {}
+        for entry in self.entries:
+            match = NUMBERED_RULE.fullmatch(entry.text)
+            if header and match and match["number"] == number:
+                rules[entry] = match["rule"]
+        if not rules:
+            return
+        first = next(iter(rules))
+        block = Entry(text=header, origin=first.origin, causes=first.causes)
+        for entry, rule in rules.items():
+            block.children.append(Entry(text=rule, origin=entry.origin, causes=entry.causes))
+        self.entries[self.entries.index(first)] = block
+        self.entries[:] = [entry for entry in self.entries if entry not in rules]
+        self._numbered_lists[block] = number
+
+    def _edit_numbered_list(self, text: str, number: str) -> None:
+        """Apply a global ``access-list`` command. Its ``no`` form deletes the whole list, not one entry."""
+        block = next((entry for entry in self.entries if entry.text == numbered_header(number)), None)
+        if block is None:
+            self._set(self.entries, f"no access-list {number}" if text.startswith("no ") else text)
+        elif text.startswith("no "):
+            self._remove(self.entries, [block])
+        else:
+            self._edit_access_list(block.children, text.removeprefix(f"access-list {number} "))
+
+    def _access_list(self, family: str, name: str) -> Entry:
+        self.group_numbered_list(name)
+        for entry in self.entries:
+            words = entry.text.split()
+            if is_access_list(entry.text) and (words[0], words[-1]) == (family, name):
+                return entry
+        raise CommandError("the configuration does not contain this access list")
+
+    def _resequence(self, block: Entry, arguments: str) -> None:
+        """Renumber a list. ``arguments`` holds the first number and the increment, which default to 10."""
+        numbers = [*arguments.split(), "10", "10"][:2]
+        if not all(number.isdecimal() and int(number) for number in numbers):
+            raise CommandError("these are not valid sequence numbers")
+        first, increment = map(int, numbers)
+        for index, entry in enumerate(sequenced_entries(block.children, self._platform)):
+            text = f"{first + index * increment} {split_sequence(entry.text)[1]}"
+            self._change(entry, text, is_cumulative=True)
+
     def _edit_access_list(self, rules: list[Entry], text: str) -> None:
         """Add or remove a rule. A rule without a sequence number is appended."""
-        number, rule = _split_sequence(text.removeprefix("no "))
-        numbers = [_split_sequence(entry.text)[0] for entry in rules]
-        if rule.startswith("remark"):  # does not filter, and shares its number with the next rule on IOS
+        number, rule = split_sequence(text.removeprefix("no "))
+        numbers = [split_sequence(entry.text)[0] for entry in rules]
+        # A remark does not filter, and shares its number with the next rule on IOS.
+        if rule.startswith("remark") and (self._platform == _IOS or not any(numbers)):
             with suppress(CommandError):
                 self._set(rules, text)
             return
+        is_duplicate = not rule.startswith("remark") and any(
+            split_sequence(entry.text)[1] == rule for entry in rules
+        )
         if "sequence" in text.split():
             raise CommandError('the position of a rule with the keyword "sequence" is not evaluated')
-        if number and rules and not any(numbers):
+        has_rules = any(RULE.match(entry.text) for entry in rules)
+        if number and has_rules and not any(numbers):
             raise CommandError("the saved access list does not show its sequence numbers")
         if text.startswith("no "):
             if number:
                 matches = [entry for entry, own in zip(rules, numbers, strict=True) if own == number]
                 matches = [entry for entry in matches if _has_words(entry.text, rule)]
             else:
-                matches = [entry for entry in rules if _split_sequence(entry.text)[1] == rule]
+                matches = [entry for entry in rules if split_sequence(entry.text)[1] == rule]
             if not matches:
                 raise CommandError("the access list does not contain this rule")
             self._remove(rules, matches)
         elif number and any(entry.text.startswith((f"{number} permit", f"{number} deny")) for entry in rules):
             raise CommandError("the access list already contains this sequence number")
+        elif number and is_duplicate:
+            raise CommandError("the device ignores this rule, because the list has it at another position")
         elif number:
             self._insert(rules, text, next((at for at, own in enumerate(numbers) if own > number), None))
-        elif all(_split_sequence(entry.text)[1] != rule for entry in rules):
-            is_numbered = any(numbers) if rules else self._numbers_rules
+        elif not is_duplicate:
+            is_numbered = any(numbers) if has_rules else self._numbers_rules
             self._insert(rules, f"{max(numbers, default=0) + 10} {rule}" if is_numbered else rule)
 
 
@@ -430,10 +576,13 @@ def _text_of(statement: Statement) -> str:
     return prefix + " ".join(statement.words)
 
 
-def _walk(entries: Sequence[Entry], context: tuple[str, ...] = ()) -> Iterator[tuple[tuple[str, ...], Entry]]:
+def walk_entries(
+    entries: Sequence[Entry], context: tuple[str, ...] = ()
+) -> Iterator[tuple[tuple[str, ...], Entry]]:
+    """Yield each entry and all entries below it, with the headers of the enclosing blocks."""
     for entry in entries:
         yield context, entry
-        yield from _walk(entry.children, (*context, entry.text))
+        yield from walk_entries(entry.children, (*context, entry.text))
 
 
 def _find(block: Sequence[Entry], key: str) -> list[Entry]:
@@ -447,14 +596,3 @@ def _has_words(line: str, command: str) -> bool:
         word in words or (word.isalpha() and any(own.startswith(word) for own in words))
         for word in command.lower().split()
     )
-
-
-def _vlan_settings(port: Entry) -> set[str]:
-    lines = (child.text for child in port.children if setting_key(child.text) in _LAG_VLANS)
-    return {line for line in lines if not syntax.DEFAULT.fullmatch(line)}
-
-
-def _split_sequence(text: str) -> tuple[int, str]:
-    """Split an access list rule into its sequence number, which is 0 if absent, and the rest."""
-    first, _, rest = text.partition(" ")
-    return (int(first), rest) if first.isdecimal() and len(first) <= 10 else (0, text)

@@ -45,6 +45,19 @@ _FORMS = [
 """The commands whose keywords may be abbreviated. The earlier form wins a tie, and ``*`` is any value."""
 _SNOOPING = r"(?:ip igmp|ipv6 mld) snooping(?: vlan \d+)?"
 SNOOPING_LIST = re.compile(r"((?:no |default )?(?:ip igmp|ipv6 mld) snooping vlan )(\d+[,-][\d,-]+)(.*)")
+VLAN_SET = re.compile(
+    r"(?P<start>(?:spanning-tree|ip dhcp snooping|ip arp inspection) vlan )(?P<vlans>\d[\d,-]*)"
+    r"(?:(?P<keyword> (?:priority|hello-time|forward-time|max-age))(?P<value> \d+)?|(?<=\d))$"
+)
+"""Matches a setting that has a value for each VLAN. A device saves one line for all VLANs with that value."""
+LAG_SETTING = re.compile(r"switchport(?:$| mode| access| trunk)|mtu")
+"""Matches the settings that IOS and NX-OS copy from a port channel to its members."""
+FEATURE_SETTINGS = {
+    "lacp": re.compile(r"lacp |channel-group .*mode (?:active|passive)"),
+    "vpc": re.compile(r"vpc "),
+    "interface-vlan": re.compile(r"interface Vlan(?!1$)"),
+}
+"""Maps features of NX-OS to the lines that are erased if the feature is disabled."""
 VLAN_QUERIER = re.compile(r"(ip igmp snooping) vlan \d+( querier)")
 
 WITHOUT_EFFECT = {
@@ -205,6 +218,23 @@ def setting_key(text: str) -> str:
     if match is None:
         return text.lower() if text.startswith("ipv6 address") else text
     return f"{match[0]} {text.split()[-1]}" if _HAS_DIRECTION.search(match[0]) else match[0]
+
+
+def match_vlan_set(text: str) -> re.Match[str] | None:
+    """Match a command against ``VLAN_SET``, ignoring a leading ``no``."""
+    match = VLAN_SET.match(text.removeprefix("no "))
+    # "no spanning-tree vlan 7" is a line of its own, which disables the protocol.
+    if match is None or (match["start"].startswith("spanning-tree") and not match["keyword"]):
+        return None
+    return match
+
+
+def channel_protocol(text: str) -> str:
+    """Return the protocol that a ``channel-group`` command selects: lacp, pagp or static."""
+    words = set(text.split())
+    if words & {"active", "passive"}:
+        return "lacp"
+    return "pagp" if words & {"desirable", "auto"} else "static"
 
 
 def may_replace(new: str, old: str) -> bool:

@@ -71,14 +71,22 @@ class Editor(ABC):
             return
         self._trial = None
         before = self._texts or [text for text, _ in self.lines()]
-        try:
-            status = self._execute(command.text)
-        except CommandError as error:
-            status = LineStatus.NOT_APPLIED
-            self._doubt(str(error))
+        status = self.execute(command)
         # Only the configuration itself shows that a command was applied.
         self._texts = [text for text, _ in self.lines()]
         self._statuses[command] = status if self._texts == before else LineStatus.APPLIED
+
+    def execute(self, command: Command) -> LineStatus:
+        """Apply a command, and return the status that it has if it changes nothing.
+
+        Unlike ``apply``, this records only problems and no outcome, which is much faster for a large file.
+        """
+        self._causes, self._texts = (command,), []
+        try:
+            return self._execute(command.text)
+        except CommandError as error:
+            self._doubt(str(error))
+            return LineStatus.NOT_APPLIED
 
     def outcome(self, command: Command) -> Outcome:
         """Return the outcome of a command. Call ``finish`` first."""

@@ -63,7 +63,9 @@ _RANGE = re.compile(r"\[(\d[\d, -]*)\]")
 
 
 @dataclass(eq=False, kw_only=True)
-class _Statement(Entry):
+class Statement(Entry):
+    """A ``set`` or ``deactivate`` statement."""
+
     verb: str
     path: _Path
 
@@ -102,7 +104,7 @@ class JunosEditor(Editor):
 
     def settings(self) -> Iterator[tuple[str, Entry]]:
         """Yield the statements, except for those that a longer statement implies."""
-        statements = self._below(())
+        statements = self.below(())
         implied = {entry.path[:end] for entry in statements for end in range(len(entry.path))}
         for entry in statements:
             if entry.verb != "set" or entry.path not in implied:
@@ -112,14 +114,14 @@ class JunosEditor(Editor):
         """Report the deletions that found nothing, and the commands for ports that may not exist."""
         super().finish()
         for command, path in self._not_found.items():
-            if not self._below(path):  # tickets often clear a statement before they set it
+            if not self.below(path):  # tickets often clear a statement before they set it
                 self._doubt("the configuration does not contain this statement", [command])
         self._not_found.clear()
-        for entry in self._below(("interfaces",)):
+        for entry in self.below(("interfaces",)):
             name = "".join(entry.path[1:2])
             # Junos does not list unconfigured ports, so a port that is put into service is assumed to exist.
             if entry.causes and _PORT.fullmatch(name) and name not in self._ports:
-                statements = self._below(entry.path[:2])
+                statements = self.below(entry.path[:2])
                 if not any(other.origin or {"family", "802.3ad"} & {*other.path} for other in statements):
                     self._doubt(f"the configuration has no interface {name}", entry.causes)
 
@@ -230,45 +232,45 @@ class JunosEditor(Editor):
                 else:
                     self._activate((*start, value), is_active=verb == "activate")
 
-    def _below(self, path: _Path) -> list[_Statement]:
-        statements = (entry for entry in self.entries if isinstance(entry, _Statement))
+    def below(self, path: _Path) -> list[Statement]:
+        """Return the statements whose path starts with ``path``."""
+        statements = (entry for entry in self.entries if isinstance(entry, Statement))
         return [entry for entry in statements if entry.path[: len(path)] == path]
 
     def _set(self, path: _Path) -> None:
-        if any(entry.verb == "set" for entry in self._below(path)):
+        if any(entry.verb == "set" for entry in self.below(path)):
             return
-        keyword = "".join(path[-2:-1])
-        if Node(word=keyword, children={"": Node(word="")}).has_value or _ONE_VALUE.fullmatch(keyword):
-            replaced = [entry for entry in self._below(path[:-1]) if len(entry.path) == len(path)]
+        if has_one_value("".join(path[-2:-1])):
+            replaced = [entry for entry in self.below(path[:-1]) if len(entry.path) == len(path)]
         else:
             others = next((words for words in _ALTERNATIVES if path[-1] in words), set())
             others = others - {"next-hop"} if "then" in path else others
-            replaced = [entry for word in others for entry in self._below((*path[:-1], word))]
+            replaced = [entry for word in others for entry in self.below((*path[:-1], word))]
         if path[-1] != "enable" or path[0] != "interfaces":  # the default of an interface is not saved
             self._add("set", path)
         self._remove(self.entries, replaced)
 
     def _add(self, verb: str, path: _Path) -> None:
         """Insert a statement after the last statement that shares the longest part of its path."""
-        relatives = (self._below(path[:end]) for end in range(len(path), 0, -1))
+        relatives = (self.below(path[:end]) for end in range(len(path), 0, -1))
         closest = next(filter(None, relatives), None)
         position = self.entries.index(closest[-1]) + 1 if closest else len(self.entries)
         self.entries.insert(position, _statement(verb, path, causes=self._causes))
 
     def _delete(self, path: _Path) -> None:
-        entries = self._below(path)
-        is_default = path[-1] in {"disable", "description"} and self._below(path[:-1])
+        entries = self.below(path)
+        is_default = path[-1] in {"disable", "description"} and self.below(path[:-1])
         if not entries and not is_default:
             self._not_found[self._causes[0]] = path
         for end in range(len(path) - 1, 0, -1) if entries else ():
             if _REMAINS.fullmatch(" ".join(path[:end])):
-                if len(self._below(path[:end])) == len(entries):
+                if len(self.below(path[:end])) == len(entries):
                     self._add("set", path[:end])
                 break
         self._remove(self.entries, entries)
 
     def _activate(self, path: _Path, *, is_active: bool) -> None:
-        entries = self._below(path)
+        entries = self.below(path)
         if not entries:
             raise CommandError("the configuration does not contain this statement")
         # The curly-brace notation attaches "inactive:" to a keyword together with its value.
@@ -284,7 +286,7 @@ class JunosEditor(Editor):
 
     def _relocate(self, verb: str, source: _Path, target: _Path, *, is_after: bool) -> None:
         """Apply ``rename``, ``copy`` or ``insert``. The references to a renamed item do not change."""
-        entries, others = self._below(source), self._below(target)
+        entries, others = self.below(source), self.below(target)
         if not entries or source == target or bool(others) != (verb == "insert"):
             raise CommandError("the source of this command is missing, or its destination is not valid")
         path = source if verb == "insert" else target
@@ -297,9 +299,19 @@ class JunosEditor(Editor):
         self._remove(self.entries, () if verb == "copy" else entries)
 
 
-def _statement(verb: str, path: _Path, *, origin: int = 0, causes: tuple[Command, ...] = ()) -> _Statement:
-    words = (word if re.fullmatch(r"[\w./:<>*@+,-]+", word) else f'"{word}"' for word in path)
-    return _Statement(text=" ".join((verb, *words)), verb=verb, path=path, origin=origin, causes=causes)
+def _statement(verb: str, path: _Path, *, origin: int = 0, causes: tuple[Command, ...] = ()) -> Statement:
+    return Statement(text=f"{verb} {format_path(path)}", verb=verb, path=path, origin=origin, causes=causes)
+
+
+def format_path(path: Sequence[str]) -> str:
+    """Join the words of a statement, with quotes around each word that has a special character."""
+    return " ".join(word if re.fullmatch(r"[\w./:<>*@+,-]+", word) else f'"{word}"' for word in path)
+
+
+def has_one_value(keyword: str) -> bool:
+    """Return whether a new value of a keyword is known to replace the old value."""
+    is_parsed = Node(word=keyword, children={"": Node(word="")}).has_value
+    return is_parsed or _ONE_VALUE.fullmatch(keyword) is not None
 
 
 def _complete(word: str, keywords: Sequence[str]) -> str:

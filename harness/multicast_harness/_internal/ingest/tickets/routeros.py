@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness._internal.ingest.configs.switches.routeros_tables import WORD, joined_lines, unquote
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.tickets.editor import Command, CommandError, Editor, Entry
 from multicast_harness._internal.ingest.tickets.status import LineStatus
+from multicast_harness._internal.site.vlan_ranges import vlans
 
 _WITHOUT_EFFECT = {
     **dict.fromkeys(("print", "export", "monitor", "ping"), LineStatus.READ_ONLY),
@@ -31,10 +32,11 @@ _MENUS = (
     ),
 )
 _PHYSICAL = re.compile(r"(?:ether|combo|q?sfp)[a-z-]*\d[\d-]*")
+_EXCLUDED_VLAN = re.compile(r" vlan-ids!=(\d{1,4})\b")
 _OWNERS = ("interface", "bridge", "list")
 """The properties that name the interface or list without which an item has no effect."""
 _REFERENCES = (*_OWNERS, "tagged", "untagged", "slaves", "ports", "in-interface", "out-interface")
-_DEFAULTS = {
+DEFAULTS = {
     **dict.fromkeys(("disabled", "dynamic", "igmp-snooping", "multicast-querier", "vlan-filtering"), "no"),
     **dict.fromkeys((*_REFERENCES, "name", "default-name", "comment", "address", "dst-address"), ""),
     "pvid": "1",
@@ -44,11 +46,17 @@ _DEFAULTS = {
 """The values of the properties that an export omits."""
 _BUILT_IN_ITEMS = frozenset({"ip service", "ip firewall service-port"})
 """The menus with a fixed set of items, which an export omits while they have their default settings."""
-_UNIQUE = {"interface bridge port": ("interface",), "interface bridge vlan": ("bridge", "vlan-ids")}
+BONDS, BRIDGE_PORTS, BRIDGE_VLANS = "interface bonding", "interface bridge port", "interface bridge vlan"
+UNIQUE = {BRIDGE_PORTS: ("interface",), BRIDGE_VLANS: ("bridge", "vlan-ids")}
+RULE_MENU = re.compile(
+    r"ip(?:v6)? firewall (?:filter|nat|mangle|raw)|interface bridge (?:filter|nat)"
+    r"|interface ethernet switch rule|routing (?:filter )?rule"
+)
+"""Matches the menus whose items are rules that apply in order. A rule has no property that it omits."""
 
 
 @dataclass(eq=False, kw_only=True)
-class _Item(Entry):
+class Item(Entry):
     """A menu item. ``head`` is ``add``, or the ``set`` command that selects a built-in item."""
 
     menu: str
@@ -56,9 +64,14 @@ class _Item(Entry):
     values: dict[str, str] = field(default_factory=dict)
     identity: dict[str, str] = field(default_factory=dict)
 
+    @property
+    def is_added(self) -> bool:
+        """Whether an ``add`` command has created the item, so that it can be removed."""
+        return self.head.split()[0] == "add"
+
     def get(self, key: str) -> str | None:
         """Return the value of a property, or None if it is absent and its default is unknown."""
-        known = {**_DEFAULTS, "name": self.identity.get("default-name", ""), **self.identity, **self.values}
+        known = {**DEFAULTS, "name": self.identity.get("default-name", ""), **self.identity, **self.values}
         return unquote(known[key]) if key in known else None
 
     def format(self, values: dict[str, str]) -> str:
@@ -85,6 +98,7 @@ class RouterOsEditor(Editor):
         super().__init__()
         self._menu = ""
         self._menus = set(_MENUS)
+        self._learnt: list[Item] = []
         self._unused_menus: dict[str, list[Command]] = {}
         for line, text in joined_lines(LineCoverage(source="", lines=lines)):
             call = None if text.startswith("#") else self._parse(text)
@@ -99,13 +113,22 @@ class RouterOsEditor(Editor):
         for name in sorted(filter(_PHYSICAL.fullmatch, self._referenced())):
             self._port(name)
 
+    def learn(self, other: RouterOsEditor) -> None:
+        """Add the built-in items that only another version lists, with their default settings."""
+        self._menus |= other._menus
+        present = {(item.menu, *item.identity.values()) for item in self.items() if not item.is_added}
+        for item in other.items():
+            if not item.is_added and (item.menu, *item.identity.values()) not in present:
+                self._learnt.append(Item(text="", menu=item.menu, head=item.head, identity=item.identity))
+                self.entries.append(self._learnt[-1])
+
     def settings(self) -> Iterator[tuple[str, Entry]]:
         """Yield each item with its non-default properties, in alphabetical order."""
-        for item in self._items():
+        for item in self.items():
             values = {}
             for key in sorted(item.values):
                 value = item.get(key) or ""
-                if value != _DEFAULTS.get(key) and (key, value) != (
+                if value != DEFAULTS.get(key) and (key, value) != (
                     "name",
                     item.identity.get("default-name"),
                 ):
@@ -118,8 +141,13 @@ class RouterOsEditor(Editor):
         for commands in self._unused_menus.values():
             self._doubt("the effect of this command on the configuration is unknown", commands)
         referenced = self._referenced()
-        for port in self._items(_ETHERNET):
-            if not port.origin and port.get("name") not in referenced:
+        for port in self.items(_ETHERNET):
+            if (
+                port.causes
+                and not port.origin
+                and port not in self._learnt
+                and port.get("name") not in referenced
+            ):
                 self._doubt(f"the configuration has no interface {port.get('name')}", port.causes)
 
     def _parse(self, text: str) -> _Call:
@@ -152,7 +180,8 @@ class RouterOsEditor(Editor):
     def _execute(self, text: str) -> LineStatus:
         text = text.strip().removesuffix(";")
         unquoted = re.sub(r'"(?:[^"\\]|\\.)*"', "", text)
-        if re.search(r"^:|[$;{}]|(?<!numbers)=\[|\].*\[", unquoted):
+        has_variable = "$" in re.sub(r"\\.", "", text)  # RouterOS also expands variables within quotes
+        if has_variable or re.search(r"^:|[;{}]|(?<!numbers)(?<!place-before)=\[|\].*\[", unquoted):
             raise CommandError("scripts and computed values are not evaluated")
         if re.search(r'["\\]', unquoted) or unquoted.count("[") != unquoted.count("]"):
             raise CommandError("this command is incomplete")
@@ -174,7 +203,8 @@ class RouterOsEditor(Editor):
         )
         if has_two_selections or (call.values and call.verb in {"remove", "enable", "disable"}):
             raise CommandError("this command has arguments that the device does not accept")
-        if call.verb == "move" or not call.values.keys().isdisjoint({"place-before", "copy-from"}):
+        is_search = call.verb == "add" and call.values.get("place-before", "").startswith("[")
+        if call.verb == "move" or "copy-from" in call.values or ("place-before" in call.values) != is_search:
             raise CommandError("the position of an item depends on the live device")
         if call.verb == "add":
             self._add(call)
@@ -196,24 +226,27 @@ class RouterOsEditor(Editor):
 
     # --- selecting items ------------------------------------------------------------------------------------
 
-    def _items(self, *menus: str) -> list[_Item]:
-        return [
-            item for item in self.entries if isinstance(item, _Item) and (not menus or item.menu in menus)
-        ]
+    def items(self, *menus: str) -> list[Item]:
+        """Return the items of some menus, or by default of all menus."""
+        return [item for item in self.entries if isinstance(item, Item) and (not menus or item.menu in menus)]
+
+    def find(self, menu: str, search: str) -> list[Item]:
+        """Return the items that a search such as ``[find name=br0]`` matches. Raises CommandError."""
+        conditions = _conditions(search)
+        return [item for item in self.items(menu) if _matches(item, conditions, _exclusions(search))]
 
     def _referenced(self) -> set[str]:
-        return {name for item in self._items() for key in _REFERENCES for name in _listed(item, key)}
+        return {name for item in self.items() for key in _REFERENCES for name in listed(item, key)}
 
     def _port(self, name: str) -> None:
         """Add a physical port with default settings, unless it is known under its current or default name."""
         if all(
-            name not in {item.get("name"), item.get("default-name")}
-            for item in self._items(*_INTERFACE_MENUS)
+            name not in {item.get("name"), item.get("default-name")} for item in self.items(*_INTERFACE_MENUS)
         ):
             head = f"set [ find default-name={name} ]"
-            self.entries.append(_Item(text="", menu=_ETHERNET, head=head, identity={"default-name": name}))
+            self.entries.append(Item(text="", menu=_ETHERNET, head=head, identity={"default-name": name}))
 
-    def _select(self, call: _Call, arguments: Sequence[str]) -> list[_Item]:
+    def _select(self, call: _Call, arguments: Sequence[str]) -> list[Item]:
         """Return the items that a command modifies. Raises CommandError unless they are certain."""
         names = [name for argument in arguments for name in unquote(argument).split(",")]
         if any(name.isdecimal() or name.startswith("*") for name in names):
@@ -225,13 +258,13 @@ class RouterOsEditor(Editor):
         if not searches:  # the menu is a single set of properties, such as /system identity
             if call.verb != "set" or call.menu in {"interface", *_MENUS}:
                 raise CommandError("this command does not select an item")
-            items = [item for item in self._items(call.menu) if item.head == "set"]
+            items = [item for item in self.items(call.menu) if item.head == "set"]
             return items or [self._create(_Call(menu=call.menu, verb="set", search="", names=[], values={}))]
-        selected = []
+        selected, excluded = [], _exclusions(call.search)
         for conditions in searches:
             for name in filter(_PHYSICAL.fullmatch, conditions.values()) if _ETHERNET in menus else ():
                 self._port(name)
-            items = [item for item in self._items(*menus) if _matches(item, conditions)]
+            items = [item for item in self.items(*menus) if _matches(item, conditions, excluded)]
             if not items and call.menu in _BUILT_IN_ITEMS and conditions.keys() == {"name"}:
                 built_in = _Call(menu=call.menu, verb="set", search="", names=[conditions["name"]], values={})
                 items = [self._create(built_in)]
@@ -242,48 +275,73 @@ class RouterOsEditor(Editor):
 
     # --- changing items -------------------------------------------------------------------------------------
 
-    def _create(self, call: _Call) -> _Item:
+    def _create(self, call: _Call) -> Item:
         names = [name for name in call.names if not name.startswith("!")]
         head = " ".join(filter(None, (call.verb, call.search, *call.names)))
         identity = {
             match["key"]: match["value"] for match in WORD.finditer(call.search[1:-1]) if match["key"]
         }
         identity |= {"name": names[0]} if names else {}
-        item = _Item(text="", menu=call.menu, head=head, identity=identity, values=dict(call.values))
+        item = Item(text="", menu=call.menu, head=head, identity=identity, values=dict(call.values))
         item.text, item.causes = item.format(item.values), self._causes
-        siblings = self._items(call.menu) if self._causes else ()
+        siblings = self.items(call.menu) if self._causes else ()
         self.entries.insert(self.entries.index(siblings[-1]) + 1 if siblings else len(self.entries), item)
         return item
 
     def _add(self, call: _Call) -> None:
-        keys = _UNIQUE.get(call.menu, ("name",))
+        keys = UNIQUE.get(call.menu, ("name",))
         wanted = {key: unquote(call.values.get(key, "")) for key in keys}
-        for item in self._items(call.menu) if all(wanted.values()) else ():
+        for item in self.items(call.menu) if all(wanted.values()) else ():
             if all(item.get(key) == value for key, value in wanted.items()):
                 raise CommandError("the device rejects this command, because the item already exists")
-        self._check_references(call.values)
-        self._create(call)
+        search = call.values.pop("place-before", "")
+        successors = self.find(call.menu, search) if search else []
+        if search and len(successors) != 1:
+            raise CommandError("the search after place-before must match exactly one item")
+        self._check_references(call.menu, call.values)
+        self._check_conflicts(Item(text="", menu=call.menu, head="add", values=call.values), None)
+        item = self._create(call)
+        if successors:
+            self.entries.remove(item)
+            self.entries.insert(self.entries.index(successors[0]), item)
 
-    def _check_references(self, values: dict[str, str]) -> None:
-        known = self._referenced() | {item.get("name") for item in self._items()} | {"", "all", "none"}
+    def _check_conflicts(self, item: Item, replaced: Item | None) -> None:
+        """Raise CommandError if the device rejects an item because of another item."""
+        others = [other for other in self.items(BONDS, BRIDGE_PORTS, BRIDGE_VLANS) if other is not replaced]
+        for other in others:
+            if _enslaved(item) & _enslaved(other):
+                raise CommandError("the device rejects this command, because a bond or a bridge has the port")
+            is_same_table = item.menu == other.menu == BRIDGE_VLANS and item.get("bridge") == other.get(
+                "bridge"
+            )
+            is_enabled = "yes" not in {item.get("disabled"), other.get("disabled")}
+            if is_same_table and is_enabled and vlan_ids(item) & vlan_ids(other):
+                raise CommandError("the device rejects this command, because another item has the VLAN")
+
+    def _check_references(self, menu: str, values: dict[str, str]) -> None:
+        known = self._referenced() | {item.get("name") for item in self.items()} | {"", "all", "none"}
         for key in values.keys() & _REFERENCES:
+            if key == "list" and menu.endswith("address-list"):
+                continue  # The first entry of an address list creates the list.
             for name in unquote(values[key]).lstrip("!").split(","):
                 if name not in known and not _PHYSICAL.fullmatch(name):
                     raise CommandError(f"the configuration has no interface {name}")
 
-    def _update(self, item: _Item, values: dict[str, str]) -> None:
+    def _update(self, item: Item, values: dict[str, str]) -> None:
         """Set properties of an item. An empty string removes a property."""
-        self._check_references(values)
+        self._check_references(item.menu, values)
         if all(item.get(key) == unquote(value) for key, value in values.items()):
             return
+        if not values.keys().isdisjoint({"slaves", "interface", "vlan-ids"}):
+            self._check_conflicts(replace(item, values=item.values | values), item)
         name = item.get("name")
         item.values = {key: value for key, value in (item.values | values).items() if value}
         self._change(item, item.format(item.values), is_cumulative=True)
         if name and item.get("name") != name and item.menu.startswith("interface"):
             self._replace_references(name, item.get("name") or "")
 
-    def _delete(self, item: _Item) -> None:
-        if item.head != "add":
+    def _delete(self, item: Item) -> None:
+        if not item.is_added:
             raise CommandError("a built-in item cannot be removed")
         self._remove(self.entries, [item])
         if (name := item.get("name")) and item.menu.startswith("interface"):
@@ -291,12 +349,12 @@ class RouterOsEditor(Editor):
 
     def _replace_references(self, old: str, new: str) -> None:
         """Update the items that refer to a renamed interface, or to a removed one if ``new`` is empty."""
-        for item in self._items():
-            for key in (key for key in _REFERENCES if old in _listed(item, key)):
+        for item in self.items():
+            for key in (key for key in _REFERENCES if old in listed(item, key)):
                 if not new and key in _OWNERS:
                     self._remove(self.entries, [item])
                     continue
-                names = ",".join(filter(None, (new if name == old else name for name in _listed(item, key))))
+                names = ",".join(filter(None, (new if name == old else name for name in listed(item, key))))
                 item.values[key] = names if re.fullmatch(r"\S+", names) else f'"{names}"'
                 self._change(item, item.format(item.values), is_cumulative=True)
 
@@ -305,23 +363,46 @@ def _is_inside(menu: str, path: list[str]) -> bool:
     return menu.split()[: len(path)] == path and len(menu.split()) > len(path)
 
 
-def _listed(item: _Item, key: str) -> list[str]:
-    return unquote(item.values[key]).split(",") if key in item.values else []
+def listed(item: Item, key: str) -> list[str]:
+    """Return the values in a comma-separated property."""
+    return [name for name in unquote(item.values.get(key, "")).split(",") if name]
+
+
+def vlan_ids(item: Item) -> frozenset[int]:
+    """Return the VLANs of an item in the VLAN table of a bridge."""
+    return frozenset(vlans(item.get("vlan-ids") or "") or ())
+
+
+def _enslaved(item: Item) -> set[str]:
+    """Return the interfaces that an enabled bond or bridge port takes over."""
+    key = {BONDS: "slaves", BRIDGE_PORTS: "interface"}.get(item.menu, "")
+    return set() if item.get("disabled") == "yes" else set(listed(item, key))
 
 
 def _conditions(search: str) -> dict[str, str]:
     """Parse ``[find where name=br0]``. Raises CommandError for any condition other than equality."""
-    words = list(WORD.finditer(search[1:-1]))
+    words = list(WORD.finditer(_EXCLUDED_VLAN.sub("", search[1:-1])))
     if {word[0] for word in words if not word["key"]} - {"where", "and", "&&"} != {"find"}:
         raise CommandError("only searches of the form [find NAME=VALUE ...] are evaluated")
     return {word["key"]: unquote(word["value"]) for word in words if word["key"]}
 
 
-def _matches(item: _Item, conditions: dict[str, str]) -> bool:
+def _exclusions(search: str) -> set[int]:
+    """Return the VLANs in the conditions of the form ``vlan-ids!=7``."""
+    return {int(number) for number in _EXCLUDED_VLAN.findall(search)}
+
+
+def _matches(item: Item, conditions: dict[str, str], excluded: set[int]) -> bool:
     """Return whether an item meets all conditions. Raises CommandError if only the device can decide."""
     uncertain = []
+    if excluded & vlan_ids(item):
+        if len(vlan_ids(item)) == 1:
+            return False
+        uncertain.append("vlan-ids")
     for key, wanted in conditions.items():
         value = item.get(key)
+        if value is None and key != "action" and RULE_MENU.fullmatch(item.menu):
+            return False
         if value is None or (value != wanted and wanted in value.split(",")):
             uncertain.append(key)
         elif value != wanted:
