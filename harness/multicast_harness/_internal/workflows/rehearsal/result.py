@@ -163,7 +163,8 @@ class Rehearsal:
         if results[0].needs[QUORUM].health is Health.BROKEN:
             verdict = f"PASSED: in {steps}, the cluster becomes healthy, and no step makes it worse"
         else:
-            verdict = f"PASSED: in {steps}, {quorum}, no node is fenced, and {stall}"
+            fencing = "no node is fenced" if runbook.trial.evaluates_fencing else "fencing is not evaluated"
+            verdict = f"PASSED: in {steps}, {quorum}, {fencing}, and {stall}"
         for step in runbook.steps:
             if (deadline_s := step.result.deadline_s) is not None:
                 verdict += f"; step {step.number + 1} must follow step {step.number} within {deadline_s:g} s"

@@ -180,8 +180,7 @@ class Runbook:
         cls, title: str, trial: Trial, rollbacks: Mapping[int, Trial], *, is_end_state_sound: bool
     ) -> Runbook:
         """Return the runbook of a trial. ``rollbacks`` holds the way back from each step, by its number."""
-        is_possible = not any(transition.is_impossible for transition in trial.procedure.transitions)
-        has_commands = trial.is_safe and is_possible and is_end_state_sound
+        has_commands = trial.is_safe and is_end_state_sound
         steps = []
         for number, result in enumerate(trial.results[1:], 1):
             is_for_operator = has_commands and not result.slot.is_final_restart

@@ -104,7 +104,7 @@ def _block_lines(blocks: Sequence[Commands], lead: str, width: int | None) -> It
     for block in blocks:
         yield ""
         yield f"-- {lead} {join_names(block.devices)}{block_label(block)} --"
-        yield from wrap_lines(block_remarks(block), width)
+        yield from wrap_lines(block.notes, width)
         if block.kind is CommandKind.MANUAL:
             yield from block.lines
             continue
@@ -120,19 +120,6 @@ def block_label(block: Commands) -> str:
     if block.kind is CommandKind.MANUAL:
         return ", by hand"
     return "" if block.is_tested else ", UNTESTED commands"
-
-
-def block_remarks(block: Commands) -> Iterator[str]:
-    """Yield the notes of a block, and a sentence for each file that it changes."""
-    yield from block.notes
-    for file in block.files:
-        source = f", as in {file.source}" if file.source else ""
-        if file.content is None:
-            yield f"Removes {file.path}."
-        elif file.is_patch:
-            yield f"Edits {file.path} (mode {file.mode:o}){source}."
-        else:
-            yield f"Installs {file.path} (mode {file.mode:o}){source}."
 
 
 def expectation_lines(block: Commands) -> Iterator[str]:

@@ -125,14 +125,6 @@ def _unapplied(outcome: Outcome, parser: StepParser, source: str) -> Iterator[Un
     trial = outcome.main
     for each in (trial, *outcome.rollbacks.values()):
         yield from [Unverified(file="", reason=each.error)] if each.error else []
-    for number, transition in enumerate(trial.procedure.transitions, 1):
-        if transition.is_impossible:
-            yield Unverified(
-                file="",
-                reason=(
-                    f'step {number}, "{transition.step.text}", cannot be applied: {transition.remarks[-1]}'
-                ),
-            )
     last = trial.procedure.transitions[-1].after if trial.procedure.transitions else parser.old
     missing = OrderSearch(parser, Goal.of(parser.new)).pending(last)
     missing += [*(f"power on {name}" for name in sorted(last.off)), *["start ha"] * (not last.is_armed)]

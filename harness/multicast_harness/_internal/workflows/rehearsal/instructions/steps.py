@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from itertools import groupby
 
 from multicast_harness._internal.workflows.rehearsal.instructions.cluster import (
     cluster_instructions,
+    health_blocks,
     health_checks,
     with_firewall_stopped,
 )
@@ -20,6 +22,7 @@ from multicast_harness._internal.workflows.rehearsal.instructions.model import (
 )
 from multicast_harness._internal.workflows.rehearsal.instructions.networks import network_instructions
 from multicast_harness._internal.workflows.rehearsal.instructions.switches import switch_instructions
+from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment
 from multicast_harness._internal.workflows.rollout.needs.state import SiteState
 from multicast_harness._internal.workflows.rollout.ordering.steps import (
     Action,
@@ -29,6 +32,8 @@ from multicast_harness._internal.workflows.rollout.ordering.steps import (
 )
 
 _Writer = Callable[[Transition], Instructions]
+_FUNCTION = re.compile(r"(?P<name>\w+)\(\) \{ .* \}")
+"""Matches the definition of a shell function on one line."""
 
 
 def step_instructions(transition: Transition) -> Instructions:
@@ -41,9 +46,20 @@ def step_instructions(transition: Transition) -> Instructions:
     before, after = transition.before, transition.after
     partial_states = list(_partial_states(transition))
     commands = with_console_notes(_merged(found.commands), before, [*partial_states, after])
-    undo = with_console_notes(_merged(found.undo), after, [*partial_states, before])
-    checks = _merged([*found.checks, *health_checks(transition)])
+    undo = with_console_notes(
+        _merged([*found.undo, *_recovery_wait(transition)]), after, [*partial_states, before]
+    )
+    checks = _joined_checks(_merged([*found.checks, *health_checks(transition)]))
     return replace(found, commands=_as_pasted(commands), checks=_as_pasted(checks), undo=_as_pasted(undo))
+
+
+def _recovery_wait(transition: Transition) -> list[Commands]:
+    """Return the blocks that end an undo, so that the next undo does not remove a path too early."""
+    # The undo of a cluster step has its own wait. The undo of a repair has no recovery to wait for.
+    operations = transition.step.operations
+    if not operations or _writer(operations[0]) is cluster_instructions:
+        return []
+    return health_blocks(transition.before) if Assessment(transition.before).membership.is_whole else []
 
 
 def _split_by_writer(transition: Transition) -> Iterator[tuple[_Writer, Transition]]:
@@ -109,15 +125,40 @@ def _merged(blocks: Sequence[Commands]) -> list[Commands]:
     return merged
 
 
+def _joined_checks(blocks: Sequence[Commands]) -> list[Commands]:
+    """Join consecutive checks for the same hosts, so that the operator pastes fewer blocks."""
+    joined: list[Commands] = []
+    for block in blocks:
+        last = joined[-1] if joined else None
+        if last is None or last.devices != block.devices or {last.kind, block.kind} != {CommandKind.SHELL}:
+            joined.append(block)
+            continue
+        lines = _without_repeated_functions((*last.lines, *block.lines))
+        joined[-1] = replace(last, lines=lines, notes=(*last.notes, *block.notes))
+    return joined
+
+
+def _without_repeated_functions(lines: Sequence[str]) -> tuple[str, ...]:
+    kept = []
+    definitions: dict[str, str] = {}
+    for line in lines:
+        if match := _FUNCTION.fullmatch(line):
+            if definitions.get(match["name"]) == line:
+                continue
+            definitions[match["name"]] = line
+        kept.append(line)
+    return tuple(kept)
+
+
 def _as_pasted(blocks: Sequence[Commands]) -> tuple[Commands, ...]:
-    """Put each block of several shell commands into a subshell, which stops at the first failure.
+    """Put each block of several shell commands into a subshell that stops at a failure, or prints OK.
 
     The shell reads the whole block before it runs the first command, and a failure does not end the session.
     """
     wrapped = []
     for block in blocks:
         if block.kind is CommandKind.SHELL and len(block.lines) > 1:
-            wrapped.append(replace(block, lines=("( set -e", *block.lines, ")")))
+            wrapped.append(replace(block, lines=("( set -e", *block.lines, "echo OK", ")")))
         else:
             wrapped.append(block)
     return tuple(wrapped)
