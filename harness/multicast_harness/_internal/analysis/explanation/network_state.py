@@ -23,7 +23,7 @@ from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
 from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness._internal.plan.resolve.device_names import chassis_of, owner_of
-from multicast_harness._internal.plan.resolve.reachability import adjacency_lists, breadth_first_search
+from multicast_harness._internal.plan.resolve.reachability import breadth_first_search
 from multicast_harness._internal.plan.topology.next_hops import NextHops, Routes
 from multicast_harness._internal.plan.types.actions import SPANNING_TREE_PREFIX, PortBlock
 from multicast_harness._internal.plan.types.disconnections import Disconnection
@@ -573,25 +573,3 @@ class NetworkState:
         for kind in (PeerKind.ROUTER, PeerKind.NODE):
             yield from (host.name for host in self.plan.querying_hosts if host.kind is kind)
         yield from self.switches
-
-
-def joining_hosts(scene: NetworkState, start: str, goal: str) -> tuple[str, ...]:
-    """Return the hosts with Linux state on a shortest path between two switches, in path order.
-
-    Their own bridges or routes may join networks that the plan does not connect. The result is empty if
-    there is no such path.
-    """
-    plan = scene.plan
-    hosts = set(plan.linux_hosts)
-    edges = [(link.a[0], link.b[0]) for link in plan.links]
-    edges += ((host.owner, host.switch) for host in plan.hosts if host.owner in hosts)
-    for port in plan.live_ports:
-        edges += ((plan.host(port.members[0].host).owner, vlan.switch) for vlan in port.vlans)
-    before = breadth_first_search(goal, adjacency_lists(edges).__getitem__)
-    found = []
-    device = start
-    while device in before and device != goal:
-        device = before[device]
-        if device in hosts:
-            found.append(device)
-    return tuple(found)

@@ -25,7 +25,6 @@ from multicast_harness._internal.analysis.explanation.network_state import (
     DirectedLink,
     NetworkState,
     format_end,
-    joining_hosts,
 )
 from multicast_harness._internal.analysis.explanation.path import own_links
 from multicast_harness._internal.analysis.explanation.port_faults import (
@@ -55,6 +54,7 @@ from multicast_harness._internal.analysis.observations.schedule import first_due
 from multicast_harness._internal.name_matching import format_names
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.resolve.device_names import chassis_of, is_cable
+from multicast_harness._internal.plan.resolve.reachability import adjacency_lists, breadth_first_search
 from multicast_harness._internal.plan.topology.bonds import HOST_PORT
 from multicast_harness._internal.plan.types.live_ports import PortStatus
 from multicast_harness._internal.plan.types.model import Cast, End, Plan, PlanStream
@@ -362,12 +362,33 @@ def _blocked_ports(case: TracedDatagram) -> list[str]:
     return [port for port in ports if scene.port_status(port, "", case.at_s)[0] is PortStatus.BLOCKING]
 
 
+def _joining_hosts(plan: Plan, start: str, goal: str) -> tuple[str, ...]:
+    """Return the hosts with Linux state on a shortest path between two switches, in path order.
+
+    Their own bridges or routes may join networks that the plan does not connect. The result is empty if
+    there is no such path.
+    """
+    hosts = set(plan.linux_hosts)
+    edges = [(link.a[0], link.b[0]) for link in plan.links]
+    edges += ((host.owner, host.switch) for host in plan.hosts if host.owner in hosts)
+    for port in plan.live_ports:
+        edges += ((plan.host(port.members[0].host).owner, vlan.switch) for vlan in port.vlans)
+    before = breadth_first_search(goal, adjacency_lists(edges).__getitem__)
+    found = []
+    device = start
+    while device in before and device != goal:
+        device = before[device]
+        if device in hosts:
+            found.append(device)
+    return tuple(found)
+
+
 def _hops_without_path(case: TracedDatagram) -> Iterator[Hop]:
     """Yield the hops between two networks that the plan does not connect, although a Linux host may."""
     scene, stop = case.scene, _no_path_hop(case)
     first, last = own_links(scene, case.enters_at or case.sender, case.receiver)
     ends = {scene.hosts[name].owner for name in (case.sender, case.receiver)}
-    hosts = joining_hosts(scene, first.far.device, last.near.device)
+    hosts = _joining_hosts(scene.plan, first.far.device, last.near.device)
     if not hosts or (stop.because and ends.issuperset(hosts)):
         yield stop
         return

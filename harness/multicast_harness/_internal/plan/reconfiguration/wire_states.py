@@ -87,7 +87,9 @@ class ImpairmentStore:
         """Follow the ``impair`` settings of a state, where they differ from those of earlier states."""
         written = {entry.end: entry.impairments for entry in network.impaired}
         for wire in network.wiring.wires:
-            for side, end in enumerate(wire.lanes[0] if wire.lanes else ()):
+            if not wire.lanes:
+                continue
+            for side, end in enumerate(wire.lanes[0]):
                 new = tuple(ActiveImpairment(impairment=item, silence=False) for item in written.get(end, ()))
                 old = self._written.get((wire.key, side), ())
                 if new != old:
@@ -98,9 +100,11 @@ class ImpairmentStore:
     def save(self, wires: Iterable[Wire], impairments: Impairments, aggregates: Aggregates) -> None:
         """Store the impairments of the state that ends."""
         for wire in wires:
-            member = aggregates.member_at(wire.lanes[0][0], wire.position) if wire.lanes else None
+            if not wire.lanes:
+                continue
+            member = aggregates.member_at(wire.lanes[0][0], wire.position)
             cables = {"", member.cable} if member else {""}
-            for side in (0, 1) if wire.lanes else ():
+            for side in (0, 1):
                 held = {lane[side]: impairments.held(lane[side]) for lane in wire.lanes}
                 common = _common([self._of_whole_link(end, own) for end, own in held.items()])
                 self._of_wires[wire.key, side] = tuple(

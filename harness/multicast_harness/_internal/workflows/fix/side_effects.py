@@ -18,7 +18,9 @@ def unproven_effects(variant: LoadedVariant, before: Plan, after: Plan) -> Itera
     bridge stops flooding in every VLAN, so VLANs without a querier lose their multicast traffic.
     """
     reason = added_querier_warning(before, after)
-    for bridge in after.switches if reason else ():
+    if not reason:
+        return
+    for bridge in after.switches:
         if (
             bridge.platform is DataPlane.LINUX_BRIDGE
             and bridge.vlan is None
