@@ -139,6 +139,7 @@ class AssumptionCode(StrEnum):
     QUERIER = "querier", AssumptionKind.GUESS
     ACL_MATCH = "acl-match", AssumptionKind.GUESS
     FIREWALL_INPUT = "firewall-input", AssumptionKind.GUESS
+    CONNECTION_TRACKING = "connection-tracking", AssumptionKind.GUESS
     TRANSPORT = "transport", AssumptionKind.GUESS
     CLUSTER_DEFAULT = "cluster-default", AssumptionKind.GUESS
     FENCING_POLICY = "fencing-policy", AssumptionKind.GUESS

@@ -1,4 +1,4 @@
-"""Recognise the findings that a deliberate move of a cluster causes, although it keeps every need."""
+"""Recognise the findings that a move or a repair of a cluster causes, although it keeps every need."""
 
 from __future__ import annotations
 
@@ -29,6 +29,7 @@ _ELSEWHERE = IPv4Address("192.0.2.1")
 _OUTGOING = ((UDP, 53), (UDP, 123), (TCP, 443), (TCP, 2049), (TCP, 3260))
 """Some services that a node uses elsewhere: DNS, NTP, HTTPS, NFS and iSCSI."""
 _MOVED = "; this is assumed to be intended, because the cluster keeps all its needs"
+_REPAIRED = "; this is assumed to be intended, because it corrects a setting that broke a need"
 _ENABLED = (
     "the new firewall of {} is assumed to drop only unwanted connections, because it passes the "
     "cluster's needs"
@@ -64,6 +65,8 @@ class DeliberateMoves:
                     yield code.assumption(file=file, reason=_ENABLED.format(found.device))
                 elif are_met and self._is_move(found):
                     yield code.assumption(file=file, reason=found.reason + _MOVED)
+                elif are_met and (self._corrects_address(found) or self._corrects_tagging(found)):
+                    yield code.assumption(file=file, reason=found.reason + _REPAIRED)
                 else:
                     yield replace(found, is_lost_redundancy=self._only_carries_links(found))
             elif not (isinstance(found, Unverified) and self._is_evaluated(found, enabling)):
@@ -85,12 +88,8 @@ class DeliberateMoves:
         if not self._check.comparison.are_met:
             return set()
         disconnected: set[str] = set()
-        for name, result in self._check.before.needs.items():
-            if (
-                result.health is Health.BROKEN
-                and self._check.after.needs.get(name, result).health is Health.HEALTHY
-            ):
-                disconnected.update(node for pair in result.pairs for node in pair)
+        for name in self._repaired_needs:
+            disconnected.update(node for pair in self._check.before.needs[name].pairs for node in pair)
         lines: set[tuple[str, int]] = set()
         for card, cable in self._old.cables.items():
             old, new = (state.switches.get(cable.switch) for state in (self._old, self._new))
@@ -177,6 +176,63 @@ class DeliberateMoves:
                     nodes.add(node)
         return nodes
 
+    # --- repairs --------------------------------------------------------------------------------------------
+
+    @cached_property
+    def _repaired_needs(self) -> set[str]:
+        """The needs that are broken before the change, and healthy afterwards."""
+        before, after = self._check.before.needs, self._check.after.needs
+        broken = {name for name, result in before.items() if result.health is Health.BROKEN}
+        return {name for name in broken & after.keys() if after[name].health is Health.HEALTHY}
+
+    def _repaired_addresses(self, name: str) -> list[OwnAddress]:
+        """Return the addresses of a node after the change at which the repaired needs expected it before."""
+        expected: set[Address] = set()
+        for need in self._check.before.catalogue:
+            if need.name in self._repaired_needs:
+                expected.update(each.destination for each in need.connections if each.receiver == name)
+        return [own for own in self._new.hosts[name].addresses if own.value.ip in expected]
+
+    def _corrects_address(self, loss: ConnectivityLoss) -> bool:
+        """Return whether the only address that an interface loses gives way to one that a need lacked."""
+        affected = self._affected(loss) if loss.address else []
+        if not affected:
+            return False
+        ((old, own),) = affected
+        new = self._new.hosts[old.name]
+        removed = [
+            each for each in old.addresses if each.interface == own.interface and not new.find(each.value.ip)
+        ]
+        # An address that is replaced by one in another subnet must have had no neighbour and no gateway.
+        is_isolated = not _has_gateway(old, own) and not self._may_have_neighbour(old, own)
+        for successor in self._repaired_addresses(old.name):
+            if removed == [own] and successor.interface == own.interface and not old.find(successor.value.ip):
+                return is_isolated or successor.value.network == own.value.network
+        return False
+
+    def _may_have_neighbour(self, host: Host, own: OwnAddress) -> bool:
+        """Return whether another device has an address in the subnet of an address, or a node lacks files."""
+        others = [other for other in self._old.hosts.values() if other is not host]
+        addresses = [each.value.ip for other in others for each in other.addresses]
+        addresses += self._old.switching.address_owners
+        has_files = all(self._old.hosts[node].configuration for node in self._old.running)
+        return not has_files or any(address in own.value.network for address in addresses)
+
+    def _corrects_tagging(self, loss: ConnectivityLoss) -> bool:
+        """Return whether a node's port only starts to tag some VLANs as the node and its peers require."""
+        card = next(self._cards_on_port(loss), None)
+        if card is None or card not in self._new.switching.port_of or not loss.vlans:
+            return False
+        old, new = self._old.hosts[card.host], self._new.hosts[card.host]
+        used = {_vlan_of(self._old, old, own, card) for own in old.addresses}
+        gained = {_vlan_of(self._new, new, own, card) for own in self._repaired_addresses(card.host)}
+        if not (gained - used).issuperset(loss.vlans):
+            return False
+        # Guests can migrate between the nodes, so they are assumed to tag as the peers' ports require.
+        port = self._new.switching.port_of[card]
+        peers = [each for other, each in self._old.switching.port_of.items() if other.host != card.host]
+        return all(any(peer.vlan(port.tag(vlan)) == vlan for peer in peers) for vlan in loss.vlans)
+
     # --- losses ---------------------------------------------------------------------------------------------
 
     def _is_move(self, loss: ConnectivityLoss) -> bool:
@@ -202,21 +258,23 @@ class DeliberateMoves:
             address = parse_address(loss.address.partition("/")[0])
             own = address and host.find(address)
             return [(host, own)] if own else []
-        switch, affected, vlans = old.switches.get(loss.device), [], set()
-        for card, cable in old.cables.items() if switch is not None else ():
-            is_port = (
-                switch
-                and cable.switch == switch.name
-                and cable.port
-                and switch.group(cable.port).name == loss.port
-            )
-            if is_port and not cable.is_guess and card.host in old.running:
-                host = old.hosts[card.host]
-                for own in host.addresses:
-                    if (vlan := _vlan_of(old, host, own, card)) in loss.vlans:
-                        affected.append((host, own))
-                        vlans.add(vlan)
+        affected, vlans = [], set()
+        for card in self._cards_on_port(loss):
+            host = old.hosts[card.host]
+            for own in host.addresses:
+                if (vlan := _vlan_of(old, host, own, card)) in loss.vlans:
+                    affected.append((host, own))
+                    vlans.add(vlan)
         return affected if vlans.issuperset(loss.vlans) else []
+
+    def _cards_on_port(self, loss: ConnectivityLoss) -> Iterator[Card]:
+        """Yield the cards of the nodes that are known to be connected to the switch port of a loss."""
+        if (switch := self._old.switches.get(loss.device)) is None:
+            return
+        for card, cable in self._old.cables.items():
+            is_known = cable.port and not cable.is_guess and card.host in self._old.running
+            if is_known and cable.switch == switch.name and switch.group(cable.port).name == loss.port:
+                yield card
 
     def _needed_addresses(self, assessment: Assessment, kinds: set[NeedKind]) -> set[Address]:
         needs = (need for need in assessment.catalogue if need.kind in kinds)

@@ -238,7 +238,7 @@ class ChangeCheck:
             needs = self.needs.comparison
             lines = [change for pair in self._hosts if pair.new.device.cluster for change in pair.changes]
             findings = list(DeliberateMoves(self.needs, lines).revise(findings))
-            findings += list(self.needs.uncertain_needs(findings))
+            findings += [*self.needs.uncertain_needs(findings), *self.needs.tracking_assumptions()]
             findings += self.needs.precautions() if self._options.checks_order else ()
         unverified = [*(finding for finding in findings if isinstance(finding, Unverified)), *unverified]
         assumptions = [finding for finding in findings if isinstance(finding, Assumption)]

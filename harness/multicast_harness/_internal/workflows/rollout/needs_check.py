@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.text import join_names
@@ -160,6 +160,18 @@ class NeedsCheck:
                     "" if change.latest.health is Health.UNKNOWN else ", if the guessed cabling is correct"
                 )
                 yield Unverified(file=self.source, reason=f"{change}{doubt}")
+
+    def tracking_assumptions(self) -> Iterator[Assumption]:
+        """Yield an assumption for each UDP port that starts to depend on connection tracking."""
+        hosts_by_port: dict[int, list[str]] = {}
+        for host, port in sorted(self.after.tracked_ports - self.before.tracked_ports):
+            hosts_by_port.setdefault(port, []).append(host)
+        for port, hosts in hosts_by_port.items():
+            reason = (
+                f"UDP port {port} is closed on {join_names(hosts)}, so corosync works only because "
+                "connection tracking treats the peers' packets as replies; open the port for UDP"
+            )
+            yield AssumptionCode.CONNECTION_TRACKING.assumption(file=self.source, reason=reason)
 
     def precautions(self) -> Iterator[Unverified]:
         """Yield the precautions for the rollout that the user must acknowledge."""

@@ -168,6 +168,12 @@ class Assessment:
         needs = (need for need in list_needs(self.state) if need.name not in self.state.setting.ignored)
         return list(map(self._best_alternative, needs))
 
+    @property
+    def tracked_ports(self) -> set[tuple[str, int]]:
+        """The hosts and UDP ports that a firewall closes, but that connection tracking keeps reachable."""
+        connections = (connection for need in self.catalogue for connection in need.connections)
+        return {(each.receiver, each.port) for each in connections if self.outcome(each).needs_tracking}
+
     def _best_alternative(self, need: Need) -> Need:
         choices = (need, *need.alternatives)
         return next((each for each in choices if self._result(each).health is not Health.BROKEN), need)

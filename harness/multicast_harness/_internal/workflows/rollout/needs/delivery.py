@@ -70,7 +70,8 @@ class Outcome:
     """The result for a connection. ``is_guess`` is true if a fault may be due to guessed cabling.
 
     ``mtu`` is the size of the largest packet that passes, and is 0 if none does. ``place`` is the file and
-    line of a firewall rule that the reason cites.
+    line of a firewall rule that the reason cites. ``needs_tracking`` is true if the receiver's firewall
+    accepts the packets only as replies to its own.
     """
 
     health: Health = Health.HEALTHY
@@ -78,6 +79,7 @@ class Outcome:
     is_guess: bool = False
     mtu: int = 0
     place: tuple[str, int] | None = None
+    needs_tracking: bool = False
 
 
 class _Undeliverable(Exception):  # noqa: N818  a result rather than an error
@@ -168,7 +170,11 @@ class Tracer:
         self._check_firewalls(sender, receiver, out, [request, *as_reply])
         if connection.protocol == TCP:
             self._check_firewalls(receiver, sender, back, [reply])
-        return max((_size_outcome(connection, path) for path in (out, back)), key=lambda o: o.health.rank)
+        outcome = max((_size_outcome(connection, path) for path in (out, back)), key=lambda o: o.health.rank)
+        if is_symmetric and (firewall := self._firewall(receiver)) is not None:
+            decision = firewall.decide(Direction.IN, replace(request, interface=out.interfaces[1]))
+            return replace(outcome, needs_tracking=decision.passes is False)
+        return outcome
 
     def _check_firewalls(self, sender: str, receiver: str, path: _Path, packets: Sequence[Packet]) -> None:
         """Require that the sender passes the first packet, and the receiver passes any of the packets."""
