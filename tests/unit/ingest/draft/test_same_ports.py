@@ -1,59 +1,176 @@
-"""The importer and ``Wiring`` select the same switch ports for the links of a cluster."""
+"""The importer, the replica and the rehearsal select the same switch ports for the links of a cluster."""
 
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.ingest.draft.site_network.wiring import Card
+from multicast_harness._internal.ingest.draft.bonds import kernel_mode
+from multicast_harness._internal.ingest.draft.site_network.wiring import STAND_IN, Card
 from multicast_harness._internal.ingest.load import load_site
+from multicast_harness._internal.workflows.replica.application import Application
+from multicast_harness._internal.workflows.replica.cabling import find_cabling
+from multicast_harness._internal.workflows.replica.kernel_state.model import HostState, Interface
+from multicast_harness._internal.workflows.replica.segments import find_segments
 from multicast_harness._internal.workflows.rollout.needs.state import link_addresses
 from multicast_harness._internal.workflows.rollout.needs.versions import resolve_versions
 from multicast_harness._internal.workflows.valid_draft import draft_site
 
-LAYOUTS = Path(__file__).parents[4] / "benchmarks" / "layouts"
-WITH_SWITCHES = (
-    "centos-multicast",
-    "lacp-mikrotik",
-    "netplan-aruba",
-    "ovs-procurve",
-    "pve3-cman",
-    "pve5-multicast",
-    "qdevice-netgear",
-    "rhel-juniper",
-    "two-links-catalyst",
+ROOT = Path(__file__).parents[4]
+SITES = (
+    "benchmarks/layouts/centos-multicast",
+    "benchmarks/layouts/lacp-mikrotik",
+    "benchmarks/layouts/netplan-aruba",
+    "benchmarks/layouts/ovs-procurve",
+    "benchmarks/layouts/pve3-cman",
+    "benchmarks/layouts/pve5-multicast",
+    "benchmarks/layouts/qdevice-netgear",
+    "benchmarks/layouts/rhel-juniper",
+    "benchmarks/layouts/two-links-catalyst",
+    "examples/rollout/running",
+    "tests/golden/drafts/bridges-on-bonds",
 )
+CARD = "auto eno1\niface eno1 inet static\n address 10.40.0.11/24\n"
+TWO_CARDS = CARD + "auto eno2\niface eno2 inet static\n address 10.41.0.11/24\n"
+BOND = "auto bond0\niface bond0 inet static\n address 10.40.0.11/24\n bond-slaves eno1 eno2\n bond-mode {}\n"
+LACP = "channel-group 1 mode active"
 
 
-def imported_ends(site):
-    """Return the ports of the draft's nodes and host bridges."""
-    draft = draft_site(site, None, ())
-    bridges = [switch for switch in draft.switches if switch.settings["profile"] in {"linux-bridge", "ovs"}]
-    ends = [end for node in draft.nodes for interface in node.interfaces for end in interface.ends]
-    for bridge in bridges:
-        ends += bridge.ends
-        ends += (end for link in draft.links if bridge.name in link.between for end in link.ends)
-    return ends
+def imported_ports(site):
+    """Return the ports of each node in the importer's draft."""
+    ports = {}
+    for interface, cables in draft_site(site, None, ()).cabling.node_cables.items():
+        node = interface.partition(".")[0]
+        ports.setdefault(node, set()).update((cable.switch, cable.port) for cable in cables)
+    return ports
 
 
-def wired_ends(state):
-    """Return the ports of the cards below the nodes' cluster addresses."""
-    ends = []
+def rehearsed_ports(state):
+    """Return the ports of the cards below each node's cluster addresses."""
+    ports = {node: set() for node in state.running}
     for node, config in state.running.items():
         host = state.hosts[node]
         for address in link_addresses(config, node).values():
-            for way in host.exits[host.find(address or host.named_address).interface]:
+            for way in host.exits[host.find(address).interface]:
                 cables = (state.cables[Card(node, name)] for name in way.uplink.cards)
-                ends += ((cable.switch, cable.port) for cable in cables)
-    return ends
+                ports[node].update((cable.switch, cable.port) for cable in cables if cable.port)
+    return ports
+
+
+def recorded(host):
+    """Return the state that an archive of a configured host would show."""
+    interfaces = []
+    for name, interface in host.tracer.interfaces.items():
+        bond = host.device.lags.get(name)
+        interfaces.append(
+            Interface(
+                name=name,
+                kind=interface.kind,
+                lower=tuple(lower.name for lower in host.device.network.lower(interface)),
+                vlan=interface.vlan,
+                addresses=tuple(own.value for own in host.addresses if own.interface == name),
+                bond_mode=kernel_mode(bond) if bond else "",
+            )
+        )
+    return HostState(name=host.name, interfaces=tuple(each for each in interfaces if each.name != "lo"))
+
+
+def replica_ports(site, state):
+    """Return the ports of each node in the replica of a diagnosis."""
+    hosts = [recorded(state.hosts[node]) for node in state.running]
+    addresses = {node: link_addresses(config, node) for node, config in state.running.items()}
+    application = Application(name="corosync", addresses=addresses, paths=())
+    cabling = find_cabling(site, hosts, application, find_segments(hosts, addresses))
+    ports = {node: set() for node in addresses}
+    for card, cable in cabling.layout.cables.items():
+        if cable.port:
+            ports[card.host].add((cable.switch, cable.port))
+    return ports
+
+
+def common_ports(site):
+    """Return the ports of each node, and require that all three commands select them."""
+    state = resolve_versions([site, site]).states[0]
+    ports = rehearsed_ports(state)
+    assert imported_ports(site) == ports
+    assert replica_ports(site, state) == ports
+    return ports
+
+
+@pytest.fixture
+def site_with(tmp_path):
+    """Load a site of two nodes. Each port is a description, an access VLAN and optional further lines."""
+
+    def load(ports, interfaces, links=1, vlan_name="corosync"):
+        lines = ["version 15.2", "hostname sw1", "vlan 40", f" name {vlan_name}", "vlan 41"]
+        for number, (description, vlan, *settings) in enumerate(ports, 1):
+            lines += [f"interface GigabitEthernet1/0/{number}", f" description {description}"]
+            lines += (f" {line}" for line in (f"switchport access vlan {vlan}", *settings))
+        if any(LACP in port for port in ports):
+            lines += ["interface Port-channel1", " switchport access vlan 40"]
+        (tmp_path / "sw1.cfg").write_text("\n".join([*lines, ""]))
+        nodes = ""
+        for n in (1, 2):
+            rings = "".join(f"ring{link}_addr: 10.4{link}.0.1{n}\n" for link in range(links))
+            nodes += f"node {{\nname: n{n}\nnodeid: {n}\n{rings}}}\n"
+            if interfaces:
+                (tmp_path / f"n{n}.interfaces").write_text(interfaces.replace(".11/", f".1{n}/"))
+        cluster = f"totem {{\nversion: 2\ncluster_name: c\ntransport: knet\n}}\nnodelist {{\n{nodes}}}\n"
+        (tmp_path / "corosync.conf").write_text(cluster + "quorum {\nprovider: corosync_votequorum\n}\n")
+        return load_site([tmp_path])
+
+    return load
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("layout", WITH_SWITCHES)
-def test_importer_and_wiring_select_the_same_ports(layout):
-    site = load_site([LAYOUTS / layout])
-    state = resolve_versions([site, site]).states[0]
+@pytest.mark.parametrize("folder", SITES)
+def test_all_commands_select_the_same_ports_on_a_bundled_site(folder):
+    files = [path for path in (ROOT / folder).iterdir() if not path.name.endswith(".scenario.yaml")]
+    assert any(common_ports(load_site(files)).values())
 
-    def groups(ends):
-        physical = [(switch, port) for switch, port in ends if port and switch in state.switches]
-        return {(switch, state.switches[switch].group(port).name) for switch, port in physical}
 
-    assert groups(imported_ends(site)) == groups(wired_ends(state)) != set()
+@pytest.mark.parametrize(
+    ("ports", "interfaces", "expected"),
+    [
+        pytest.param([("n1", 41), ("n1", 40)], CARD, {2}, id="VLAN of the cluster"),
+        pytest.param([("n1", 40), ("n1 eno1", 41)], CARD, {2}, id="named card in the wrong VLAN"),
+        pytest.param([("dr-n1", 40), ("n1", 40)], CARD, {2}, id="doubtful port"),
+        pytest.param([("n1", 41), ("rack4-n1", 40), ("n2", 40)], CARD, {2}, id="doubtful fit"),
+        pytest.param([("n1", 40, "shutdown"), ("n1", 40)], None, {2}, id="shut port"),
+        pytest.param([("n1", 40), ("n1", 41)], BOND.format("active-backup"), {1, 2}, id="wrong standby port"),
+        pytest.param(
+            [("n1", 40), ("n1", 40, LACP), ("rack 4", 40, LACP)],
+            BOND.format("802.3ad"),
+            {2, 3},
+            id="LAG member without the name",
+        ),
+    ],
+)
+def test_all_commands_select_the_same_ports_among_several(site_with, ports, interfaces, expected):
+    selected = common_ports(site_with(ports, interfaces))["n1"]
+    assert selected == {("sw1", f"GigabitEthernet1/0/{number}") for number in expected}
+
+
+@pytest.mark.parametrize("interfaces", [TWO_CARDS, None])
+def test_link_labels_are_ignored_if_the_descriptions_count_from_one(site_with, interfaces):
+    site = site_with([("n1 ring1", 40), ("n1 ring2", 41)], interfaces, links=2)
+    cables = resolve_versions([site, site]).states[0].cables
+    ports = [cable.port for card, cable in sorted(cables.items()) if card.host == "n1"]
+    imported = draft_site(site, None, ()).cabling.node_cables
+    assert ports == [imported[name][0].port for name in ("n1", "n1.link1")]
+    assert ports == ["GigabitEthernet1/0/1", "GigabitEthernet1/0/2"]
+
+
+@pytest.mark.parametrize(
+    ("interfaces", "links", "vlan_name", "switch"),
+    [
+        pytest.param(CARD, 1, "corosync", "sw1", id="named VLAN"),
+        pytest.param(CARD, 1, "office", STAND_IN, id="no evidence"),
+        pytest.param(TWO_CARDS, 2, "corosync", STAND_IN, id="name that may refer to either link"),
+        pytest.param(BOND.format("broadcast").replace(" eno2", ""), 1, "corosync", STAND_IN, id="mesh"),
+    ],
+)
+def test_unicast_cluster_without_known_ports_uses_the_switch_that_has_its_vlan(
+    site_with, interfaces, links, vlan_name, switch
+):
+    site = site_with([("rack 4", 40)], interfaces, links, vlan_name)
+    cable = resolve_versions([site, site]).states[0].cables[Card("n1", "eno1")]
+    assert (cable.switch, cable.is_guess) == (switch, True)

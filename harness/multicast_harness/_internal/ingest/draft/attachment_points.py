@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, fields, replace
 
+from multicast_harness._internal.ingest.draft.bonds import BOND_LACP, kernel_mode
 from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink
-from multicast_harness._internal.site.cabling import Cabling, Candidate, for_interface
+from multicast_harness._internal.site.cabling import Cabling, Candidate
+from multicast_harness._internal.site.port_selection import PortRequest
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN, vlan_of_host
 
 
@@ -38,13 +40,22 @@ def in_vlan(cabling: Cabling, candidate: Candidate, vlan: int | None) -> Attachm
     return AttachmentPoint(**values, vlan=vlan)
 
 
+def port_request(way: Uplink | None) -> PortRequest:
+    """Describe the bond or card of a node's uplink. The request is empty if the uplink is unknown."""
+    if way is None:
+        return PortRequest()
+    device = way.host.device
+    return PortRequest(
+        cards=(way.port,) if way.bond is None else tuple(way.bond.members),
+        lacp="" if way.bond is None else BOND_LACP.get(kernel_mode(way.bond), ""),
+        names=frozenset(interface_names(way) if way.address or way.bond else ()),
+        other_names=frozenset((*device.ports, *device.routed, *device.lags) if way.address else ()),
+    )
+
+
 def on_uplink(places: Sequence[AttachmentPoint], way: Uplink | None) -> list[AttachmentPoint]:
     """Return the attachment points that may lead to the interface or bond of a node's uplink."""
-    if way is None or not (way.address or way.bond):
-        return list(places)
-    device = way.host.device
-    others = (*device.ports, *device.routed, *device.lags) if way.address else ()
-    return for_interface(places, interface_names(way), others, link_count(way))
+    return port_request(way).plausible_ports(places)
 
 
 def interface_names(way: Uplink) -> list[str]:
@@ -53,11 +64,6 @@ def interface_names(way: Uplink) -> list[str]:
     if way.bridge is not None:
         names.append(way.bridge.name)
     return names if way.bond is None else [*names, *way.bond.members]
-
-
-def link_count(way: Uplink | None) -> int:
-    """Return the number of physical links of an uplink, which is 1 if the uplink is unknown."""
-    return 1 if way is None or way.bond is None else len(way.bond.members) or 1
 
 
 def with_tags(place: AttachmentPoint, way: Uplink | None, vlan: int | None) -> AttachmentPoint:

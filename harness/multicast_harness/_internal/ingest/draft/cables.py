@@ -8,13 +8,13 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import pairwise
 
+from multicast_harness._internal.ingest.draft.bonds import BOND_LACP
 from multicast_harness._internal.ingest.draft.model import DraftLink, DraftNode
 from multicast_harness._internal.site.cabling import Cabling, SwitchLinkEnd
 from multicast_harness._internal.site.names import find_port
 from multicast_harness._internal.site.port_index import PortIndex, member_vlans, untagged_vlan
 
 _PORT_IN_TEXT = re.compile(r"(?<![\w/.-])[A-Za-z-]*\d+(?:/\d+)+|(?<![\w/.-])[A-Za-z-]+\d+(?![\w/])")
-_BOND_LACP = {"802.3ad": "active", "balance-xor": "off"}
 _End = tuple[str, str]
 
 
@@ -235,7 +235,7 @@ def match_unknown_lags(
     The missing settings are chosen to match the device at the other end of the link.
     """
     far_ends = [
-        (end, _BOND_LACP.get(str(node.bond.get("mode")), ""), len(node.ends))
+        (end, BOND_LACP.get(str(node.bond.get("mode")), ""), len(node.ends))
         for node in nodes
         for end in node.ends
     ]

@@ -16,8 +16,7 @@ from multicast_harness._internal.ingest.draft import mtus
 from multicast_harness._internal.ingest.draft.attachment_points import (
     AttachmentPoint,
     attachment_points,
-    interface_names,
-    link_count,
+    port_request,
 )
 from multicast_harness._internal.ingest.draft.bonds import _HASHING_MODES, _MODES
 from multicast_harness._internal.ingest.draft.cluster_networks import ClusterNetwork
@@ -27,13 +26,12 @@ from multicast_harness._internal.ingest.draft.nodes import NodeIdentity, attach_
 from multicast_harness._internal.ingest.draft.reimport.earlier_cabling import carried_over
 from multicast_harness._internal.ingest.draft.vlan import vlan_by_address
 from multicast_harness._internal.site.cabling import Cabling
-from multicast_harness._internal.site.descriptions import INTERFACE, link_labels
+from multicast_harness._internal.site.descriptions import link_labels
 from multicast_harness._internal.site.devices import STANDARD_MTU, Port
 from multicast_harness._internal.site.names import join_names
 from multicast_harness._internal.site.port_index import untagged_vlan
+from multicast_harness._internal.site.port_selection import PortRequest
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
-
-_LINK_NUMBERS = range(8)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -77,31 +75,17 @@ class PortAssigner:
 
     def is_identified(self, network: ClusterNetwork) -> bool:
         """Return whether the input identifies at least one switch port of a network."""
-        return any(self._named_ports(network, name, self._ports(name, None)) for name in network.addresses)
+        requests = {name: self._request(network, name) for name in network.addresses}
+        return any(request.named_ports(self._ports(name, None)) for name, request in requests.items())
 
     def candidates(self, network: ClusterNetwork, name: str, vlan: int | None) -> tuple[AttachmentPoint, ...]:
-        """Return the switch ports to which a node's interface in a network may be connected.
-
-        Ports that the input assigns to this interface are preferred, and ports that it assigns to another
-        interface are excluded. Among the remaining ports, LAGs are preferred for a bond that needs a LAG, and
-        individual ports are preferred for any other interface.
-        """
-        places, way = self._ports(name, vlan), network.uplinks.get(name)
-        own = self._named_ports(network, name, places)
-        if len(own) >= link_count(way):
-            return tuple(own)
-        others = (other for other in self._networks if not _shares_port(way, other.uplinks.get(name)))
-        foreign = [
-            p for other in others if other is not network for p in self._named_ports(other, name, places)
-        ]
-        if way is not None:
-            known = {*way.host.device.ports, *way.host.device.routed, *way.host.device.lags}
-            foreign += [p for p in places if not known.isdisjoint(INTERFACE.findall(p.said))]
-        rest = [place for place in places if place not in own and place not in foreign]
-        fitting = [
-            place for place in rest if way is not None and (place.lag is not None) == _needs_lag(way.bond)
-        ]
-        return (*own, *(fitting or rest))
+        """Return the switch ports to which a node's interface in a network may be connected."""
+        request = self._request(network, name)
+        places = request.plausible_ports(self._ports(name, vlan))
+        # The VLAN of a link may be derived from its ports, so the link aggregation must identify them first.
+        named = request.named_ports(places)
+        fitting = [place for place in places if place in named or request.suits_lag(place)]
+        return tuple(fitting if len(fitting) > len(named) else places)
 
     def place(self, nodes: Sequence[DraftNode], first_vlan: int | None) -> list[PlacedNetwork]:
         """Attach the interfaces of all additional networks. ``nodes`` holds those of the first network."""
@@ -200,7 +184,7 @@ class PortAssigner:
         places: Sequence[AttachmentPoint] = [
             place for place in self.candidates(network, name, vlan) if place.group not in taken
         ]
-        named = self._named_ports(network, name, places)
+        named = self._request(network, name).named_ports(places)
         places = [
             replace(p, is_certain=p in named)
             for p in places
@@ -244,22 +228,17 @@ class PortAssigner:
         names = (*self._named[name], *addresses)
         return attachment_points(self._cabling, vlan, names)
 
-    def _named_ports(
-        self, network: ClusterNetwork, name: str, places: Sequence[AttachmentPoint]
-    ) -> list[AttachmentPoint]:
-        """Return the ports whose description or neighbour entry names the interface, address or link."""
+    def _request(self, network: ClusterNetwork, name: str) -> PortRequest:
+        """Describe a node's interface in a network, which descriptions can also name by its link."""
         way = network.uplinks.get(name)
-        words = [network.addresses[name], *(() if way is None else interface_names(way))]
-        named = [place for place in places if place.names_any(words)]
-        if named:
-            return named
-        # Descriptions that also refer to a link which the cluster lacks must have another numbering.
-        unused = set(_LINK_NUMBERS).difference(other.link for other in self._networks)
-        for number in unused:
-            if any(place.names_any(link_labels(number)) for place in places):
-                return []
-        labels = () if network.link is None else link_labels(network.link)
-        return [place for place in places if place.names_any(labels)]
+        request = port_request(way)
+        own, others = set(request.names), set(request.other_names)
+        for other in self._networks:
+            other_way = other.uplinks.get(name)
+            names = own if other is network or _shares_port(way, other_way) else others
+            names.update(port_request(other_way).names, [other.addresses[name]])
+            names.update(() if other.link is None else link_labels(other.link))
+        return replace(request, names=frozenset(own), other_names=frozenset(others))
 
     def _groups(self, interfaces: Iterable[DraftNode]) -> set[tuple[str, str]]:
         ends = (end for interface in interfaces for end in interface.ends if end[1])

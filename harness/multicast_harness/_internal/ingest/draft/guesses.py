@@ -21,11 +21,10 @@ from multicast_harness._internal.ingest.draft.attachment_points import (
 from multicast_harness._internal.ingest.draft.bonds import bond
 from multicast_harness._internal.ingest.draft.hosts.uplinks import is_host
 from multicast_harness._internal.ingest.draft.model import DraftNode
-from multicast_harness._internal.ingest.draft.port_usage import interfaces
 from multicast_harness._internal.ingest.draft.progress import DraftProgress
-from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
+from multicast_harness._internal.ingest.draft.site_network.queriers import trunks_to_possible_queriers
 from multicast_harness._internal.ingest.draft.vlan import VlanChoice
-from multicast_harness._internal.site.descriptions import BULK_TRAFFIC, INTERFACE, SPARE, Certainty
+from multicast_harness._internal.site.descriptions import BULK_TRAFFIC, INTERFACE, Certainty
 from multicast_harness._internal.site.names import match_device_name, mentions
 from multicast_harness._internal.site.neighbours import Neighbour, unclaimed_sources
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
@@ -63,8 +62,8 @@ def guesses(site: DraftProgress, choice: VlanChoice, neighbours: Sequence[Neighb
             "the neighbour table is ignored because its switch is unknown; name the file after the switch"
         )
         yield AssumptionCode.FILE_NOT_READ.assumption(file=source, reason=reason)
-    if not site.has_guesses and not _has_querier(site):
-        yield from _unknown_neighbours(site)
+    if not site.has_guesses and site.vlan is not None:
+        yield from _unknown_neighbours(site, site.vlan)
 
 
 def _link_ports(site: DraftProgress) -> Iterator[Assumption]:
@@ -243,28 +242,16 @@ def _doubtful_port(site: DraftProgress, switch: str, port: str, device: str) -> 
     return site.assume(AssumptionCode.LINK_PORTS, reason, switch, port)
 
 
-def _has_querier(site: DraftProgress) -> bool:
-    return any(vlan_settings(device, site.vlan).get("querier") for device in site.devices.values())
-
-
-def _unknown_neighbours(site: DraftProgress) -> Iterator[Assumption]:
-    """Yield an assumption for each trunk that carries the cluster's VLAN to an unknown device.
-
-    A device is unknown if its configuration was not imported.
-    """
-    known = {(end.switch, end.port.name) for end in site.cabling.link_ends if end.port is not None}
+def _unknown_neighbours(site: DraftProgress, vlan: int) -> Iterator[Assumption]:
+    """Yield an assumption for each trunk behind which the cluster's only querier may be."""
+    known = [(end.switch, end.port.name) for end in site.cabling.link_ends if end.port is not None]
+    for switch, ports in site.peers.items():
+        known += ((switch, port) for port in ports)
     for node in site.nodes:
-        known.update(candidate.group for candidate in site.cabling.candidates((node.name,)))
-    for switch, device in site.devices.items() if site.vlan is not None else ():
-        used = site.peers[switch]
-        for name, interface in interfaces(device).items():
-            description = interface.port.description
-            if name in used or interface.port.lag or not (interface.is_trunk and interface.is_up):
-                continue
-            is_known = (switch, name) in known or SPARE.match(description)
-            if not is_known and interface.forwards(site.vlan or 0):
-                reason = f"the trunk carries VLAN {site.vlan} to an unknown device, which may have a querier"
-                yield site.assume(AssumptionCode.QUERIER, reason, switch, name)
+        known += (candidate.group for candidate in site.cabling.candidates((node.name,)))
+    for switch, port in trunks_to_possible_queriers(site.index, [vlan], known):
+        reason = f"the trunk carries VLAN {vlan} to an unknown device, which may have a querier"
+        yield site.assume(AssumptionCode.QUERIER, reason, switch, port)
 
 
 def _in_file(

@@ -15,22 +15,23 @@ from dataclasses import replace
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.attachment_points import (
     AttachmentPoint,
-    link_count,
     missing_vlan_remark,
+    port_request,
     vlan_mismatch_warning,
     with_tags,
 )
 from multicast_harness._internal.ingest.draft.bonds import _HASHING_MODES, bond, is_bond_port
 from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink, is_in_subnet, possible_host_names
 from multicast_harness._internal.ingest.draft.model import DraftNode, ScenarioValue
+from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.site.cabling import most_certain
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.descriptions import INTERFACE, SPARE, is_controller
 from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.names import join_names, to_scenario_name
 from multicast_harness._internal.site.neighbours import DiscoveredLinks
 from multicast_harness._internal.site.port_index import PortIndex, untagged_vlan
+from multicast_harness._internal.site.port_selection import select_ports
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN, access_ports
 
 _IPV4 = re.compile(r"\d+(?:\.\d+){3}")
@@ -133,9 +134,8 @@ def attach_nodes(
         remarks |= dict.fromkeys(
             filter(None, (vlan_mismatch_warning(place, name, way, vlan) for place in at))
         )
-        astray = [
-            place for place in every if place.vlan != vlan and (at is every or is_bond_port(place, way))
-        ]
+        is_cut_off = not any(place.vlan == vlan or place.is_certain for place in every)
+        astray = [place for place in every if place.vlan != vlan and (is_cut_off or is_bond_port(place, way))]
         remarks |= dict.fromkeys(
             missing_vlan_remark(place, name, vlan) for place in astray if place.port or place.lag
         )
@@ -146,27 +146,19 @@ def attach_nodes(
 def _cluster_links(
     places: Sequence[AttachmentPoint], way: Uplink | None, vlan: int | None, taken: set[tuple[str, str]]
 ) -> Sequence[AttachmentPoint]:
-    """Return the switch ports that carry a node's cluster traffic.
+    """Return the switch ports that carry a node's cluster traffic. ``taken`` holds those of other nodes."""
 
-    A port outside the cluster's VLAN is included if it shares a bond or multi-chassis LAG with a port in that
-    VLAN. If no port is in the cluster's VLAN, return all of the node's switch ports. ``taken`` contains the
-    ports of other nodes.
-    """
-    inside = [place for place in places if place.vlan == vlan or place.is_certain]
+    def lacks_vlan(place: AttachmentPoint) -> bool:
+        return place.vlan != vlan and not place.is_certain
+
+    inside = [place for place in places if not lacks_vlan(place)]
     # If several ports share a description such as "pve1, pve2", each node gets a different port.
-    inside = [place for place in inside if place.group not in taken] or inside
-    inside = most_certain(inside, link_count(way))
-    bond_names = () if way is None or way.bond is None else (way.bond.name, *way.bond.members)
-    if not bond_names and not all(place.is_down for place in inside):
-        inside = [place for place in inside if not place.is_down or place.lag or place.is_certain]
-    numbers = {place.lag.mlag for place in inside if place.lag is not None} - {None}
-    others = (
-        place
-        for place in places
-        if place not in inside
-        if place.names_any(bond_names) or (place.lag and place.lag.mlag in numbers)
-    )
-    return [*inside, *others] if inside else places
+    if any(place.group not in taken for place in inside):
+        places = [place for place in places if place.group not in taken]
+    has_rival = bool(inside) and way is not None and len(Host(name="", device=way.host.device).uplinks) > 1
+    selection = select_ports(port_request(way), places, lacks_vlan, has_rival=has_rival)
+    selected = {link.candidate.group for link in selection.links if link is not None}
+    return [place for place in places if place.group in selected]
 
 
 def _on_ports(

@@ -7,15 +7,16 @@ from collections.abc import Iterator
 from contextlib import suppress
 
 from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness._internal.site.devices import Bridge
 from multicast_harness._internal.workflows.rehearsal.network import RehearsalNetwork
-from multicast_harness._internal.workflows.replica.site_replica import plan_of
+from multicast_harness._internal.workflows.replica.site_replica import (
+    DEFAULT_MEMBERSHIP_S,
+    plan_of_network,
+    switch_timers_s,
+)
 from multicast_harness._internal.workflows.rollout.needs.state import SiteState
 from multicast_harness._internal.workflows.rollout.ordering.steps import Action, Transition
 
-_DEFAULT_EXPIRY_S = 260.0
-"""The Group Membership Interval of RFC 2236, which Linux bridges use too."""
 _REPORT_DELAY_S = 10.0
 """The time for which hosts may still send reports after the last query, or after joining a group."""
 _BRIDGE_TIMERS = ("membership_interval", "other_querier_interval", "query_interval")
@@ -64,40 +65,17 @@ class MulticastTimers:
         """Return the timers of the switches, with the defaults of their profiles."""
         key = id(state.switches), id(state.cables)
         if key not in self._switch_timers:
-            self._switch_timers[key] = [_DEFAULT_EXPIRY_S]
+            self._switch_timers[key] = [DEFAULT_MEMBERSHIP_S]
             network = self._network.section(state)
             for node in network["nodes"].values():
                 node["linux"] = {"managed": False}
-            scenario = {
-                "scenario": "Timers",
-                "source": "mcast rehearse",
-                "duration": "1s",
-                "network": network,
-            }
             with suppress(ScenarioError):  # The rehearsal reports the error when it plans its own scenario.
-                timers_s: list[float] = []
-                for switch in plan_of(scenario).switches:
-                    for config in switch.behaviour.values():
-                        timers_s += _of_switch(config)
-                self._switch_timers[key] = timers_s
+                self._switch_timers[key] = list(switch_timers_s(plan_of_network(network), of_queriers=True))
         return self._switch_timers[key]
 
 
-def _of_switch(config: SnoopingConfig) -> Iterator[float]:
-    if config.snooping:
-        yield from (config.membership_interval_s, config.router_port_interval_s)
-        yield config.other_querier_interval_s
-    if (querier := config.querier) is not None:
-        yield querier.other_querier_present_interval_s
-        # A query interval that is too long shows only after the more frequent startup queries.
-        startup_s = querier.start_delay_s + querier.startup_query_interval_s * (
-            querier.startup_query_count - 1
-        )
-        yield startup_s + querier.query_interval_s
-
-
 def _of_bridge(bridge: Bridge) -> Iterator[float]:
-    yield _DEFAULT_EXPIRY_S
+    yield DEFAULT_MEMBERSHIP_S
     for name in _BRIDGE_TIMERS:
         if isinstance(value := bridge.settings.get(name), int | float):
             yield value

@@ -18,11 +18,9 @@ from multicast_harness._internal.ingest.draft.site_network.builder import (
     build_network,
     stand_in_switch,
 )
-from multicast_harness._internal.ingest.draft.site_network.meshes import find_direct_cables
+from multicast_harness._internal.ingest.draft.site_network.queriers import queried_vlans
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.ingest.draft.site_network.wiring import STAND_IN, Card
-from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
-from multicast_harness._internal.site.port_index import member_vlans
 from multicast_harness._internal.text import abbreviate
 from multicast_harness._internal.workflows.replica.linux_states import Section
 from multicast_harness._internal.workflows.replica.site_replica import SOURCE
@@ -56,12 +54,13 @@ class RehearsalNetwork:
             self._switches = {**state.switches, **self._switches}
             self.cards |= dict.fromkeys(state.layout().uplinks)
         self.hosts = list(dict.fromkeys(card.host for card in self.cards))
-        self._peers = find_direct_cables([(state.hosts, state.cables) for state in states])
+        self._peers = states[0].setting.direct_cables
         self.vlans = states[0].setting.vlans
         """The VLANs that the switches and the hosts' bridges carry."""
         self._subnet = _PLACEHOLDERS
         if multicast_states := [state for state in states if uses_multicast(state)]:
-            self.vlans = self.vlans.union(*map(_other_querier_vlans, multicast_states))
+            for state in multicast_states:
+                self.vlans |= queried_vlans(state.switches, state.cables.values(), state.setting.vlans)
             self._subnet = _cluster_subnet(multicast_states[0])
         self._networks: dict[tuple[int, ...], SiteNetwork] = {}
         for state in states:
@@ -156,26 +155,6 @@ def _without_citations(value: Any) -> Any:
     if isinstance(value, list):
         return [_without_citations(item) for item in value]
     return value
-
-
-def _other_querier_vlans(state: SiteState) -> set[int]:
-    """Return further VLANs in which queries reach the hosts.
-
-    A Linux bridge has one querier state for all VLANs, so a query in a guest VLAN makes it prune the
-    cluster's VLAN too. One such VLAN per port is enough for this effect.
-    """
-    queried = set()
-    for switch in state.switches.values():
-        device = switch.device
-        for vlan in device.vlans.keys() - state.setting.vlans:
-            if vlan_settings(device, vlan).get("querier"):
-                queried.add(vlan)
-    vlans = set()
-    for cable in state.cables.values():
-        if cable.port and cable.switch in state.switches:
-            carried = queried & member_vlans(state.switches[cable.switch].group(cable.port))
-            vlans.update(sorted(carried)[:1])
-    return vlans
 
 
 def _cluster_subnet(state: SiteState) -> IPv4Network:

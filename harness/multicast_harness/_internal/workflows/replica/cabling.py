@@ -16,6 +16,7 @@ from multicast_harness._internal.ingest.draft.site_network.hosts import (
     Uplink,
     create_stand_in,
 )
+from multicast_harness._internal.ingest.draft.site_network.queriers import queried_vlans
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.ingest.draft.site_network.wiring import (
     STAND_IN,
@@ -24,13 +25,11 @@ from multicast_harness._internal.ingest.draft.site_network.wiring import (
     SwitchLink,
     Wiring,
 )
-from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
-from multicast_harness._internal.ingest.draft.vlan_selection import configured_vlans
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.descriptions import link_labels
 from multicast_harness._internal.site.names import match_device_name
-from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
+from multicast_harness._internal.site.port_index import untagged_vlan
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 from multicast_harness._internal.workflows.replica.application import Application
 from multicast_harness._internal.workflows.replica.interface_stacks import (
@@ -92,9 +91,10 @@ def find_cabling(
     wiring = Wiring(switches, site.evidence.neighbours, _known_names(states, application), None)
     names = {name: _described_name(name, application, wiring) for name in states}
     described = [_describe_host(host, names[host.name], endpoints) for host in hosts]
-    first = min(endpoints, key=lambda endpoint: endpoint.link)
-    wiring.guess_cluster_vlan(first.address, first.tag)
-    wiring.connect(described, _labels(hosts, endpoints))
+    addresses: dict[int, _TaggedAddress] = {}
+    for endpoint in sorted(endpoints, key=lambda endpoint: endpoint.link):
+        addresses.setdefault(endpoint.link, (endpoint.tag, endpoint.address))
+    wiring.connect(described, _labels(hosts, endpoints), list(addresses.values()))
     for endpoint in endpoints:
         card = Card(names[endpoint.host], endpoint.uplink.cards[0])
         is_stand_in = endpoint.host in application.stand_ins.values()
@@ -241,13 +241,7 @@ def _needed_vlans(
     hosts: Mapping[str, HostState],
 ) -> set[int]:
     """Return the VLANs of the application's links, and the other VLANs that can affect them."""
-    vlans = set(of_links)
-    queried: set[int] = set()
-    for switch in switches.values():
-        device = switch.device
-        queried.update(
-            vlan for vlan in configured_vlans(device) if vlan_settings(device, vlan).get("querier")
-        )
+    vlans = of_links | queried_vlans(switches, cables.values())
     for card, cable in cables.items():
         for interface in hosts[card.host].interfaces:
             if interface.vlan and card.name in adapters_below(hosts[card.host], interface.name):
@@ -255,8 +249,6 @@ def _needed_vlans(
         if cable.port:
             port = switches[cable.switch].group(cable.port)
             vlans.update(filter(None, [untagged_vlan(port)]))
-            # A query in any VLAN of a trunk ends the flooding of a host's bridge, so one such VLAN is enough.
-            vlans.update(sorted(queried.intersection(member_vlans(port)))[:1])
     for link in links:
         untagged = {untagged_vlan(switches[switch].group(port)) for switch, port in link.ends if port}
         if len(untagged) > 1:  # The link joins different native VLANs.

@@ -37,7 +37,8 @@ FindApplication = Callable[[Sequence[HostState]], Application | None]
 _INHERITED = ("net.ipv4.ip_forward", "net.ipv4.conf.all.rp_filter", "net.ipv4.conf.default.rp_filter")
 _KERNEL_DEFAULTS = Step(command=command("sysctl", "-w", *(f"{key}=0" for key in _INHERITED)))
 """Resets the settings that a new namespace inherits from this machine, and that distributions change."""
-_BRIDGE_MEMBERSHIP_S = 260.0
+DEFAULT_MEMBERSHIP_S = 260.0
+"""The Group Membership Interval of RFC 2236, which Linux bridges use too."""
 _NO_SNOOPING = ("mcast_snooping", "0")
 
 
@@ -97,10 +98,7 @@ class SiteReplica:
         relevant = tuple(entry for entry in changes if entry[1].on_switch or entry[1].connects)
         key = relevant, bool(self.queriers)
         if key not in self._plans:
-            network = self.network_section(relevant)
-            self._plans[key] = plan_of(
-                {"scenario": "A replica", "source": SOURCE, "duration": "1s", "network": network}
-            )
+            self._plans[key] = plan_of_network(self.network_section(relevant))
         return self._plans[key]
 
     @property
@@ -108,12 +106,10 @@ class SiteReplica:
         """The time after which the snooping switches and bridges forget a member, if that can matter."""
         if not any(path.destination.is_multicast for path in self.application.paths):
             return 0.0
-        times_s = [0.0]
-        for switch in self.bare_plan().switches:
-            times_s += (each.membership_interval_s for each in switch.behaviour.values() if each.snooping)
-        for host in self.hosts.values():
-            if any(step.command.argv[-2:] == ("mcast_querier", "1") for step in host.steps):
-                times_s.append(_BRIDGE_MEMBERSHIP_S)
+        times_s = [0.0, *switch_timers_s(self.bare_plan(), of_queriers=False)]
+        steps = (step for host in self.hosts.values() for step in host.steps)
+        if any(step.command.argv[-2:] == ("mcast_querier", "1") for step in steps):
+            times_s.append(DEFAULT_MEMBERSHIP_S)
         return max(times_s)
 
     @property
@@ -218,6 +214,26 @@ def _cannot_connect(suspect: Suspect, network: ReplicaNetwork) -> bool:
     """Return whether a suspect is the carrier of an adapter whose port is shut down, or that has no port."""
     ports = ((suspect.host, name) for name in suspect.reset.connects)
     return any(not network.has_adapter(port) or network.is_shut_down(port) for port in ports)
+
+
+def switch_timers_s(plan: Plan, *, of_queriers: bool) -> Iterator[float]:
+    """Yield the membership intervals of the switches. ``of_queriers`` adds the timers that follow queries."""
+    for switch in plan.switches:
+        for config in switch.behaviour.values():
+            if config.snooping:
+                yield config.membership_interval_s
+            if config.snooping and of_queriers:
+                yield from (config.router_port_interval_s, config.other_querier_interval_s)
+            if of_queriers and (querier := config.querier) is not None:
+                yield querier.other_querier_present_interval_s
+                # A query interval that is too long shows only after the more frequent startup queries.
+                startup_s = querier.startup_query_interval_s * (querier.startup_query_count - 1)
+                yield querier.start_delay_s + startup_s + querier.query_interval_s
+
+
+def plan_of_network(network: dict[str, Any]) -> Plan:
+    """Return the plan of a scenario that has only a network section. Raises ScenarioError."""
+    return plan_of({"scenario": "A replica", "source": SOURCE, "duration": "1s", "network": network})
 
 
 def plan_of(scenario: dict[str, Any], variant: str = "", folder: Path | None = None) -> Plan:

@@ -7,8 +7,8 @@ in the VLAN of the other hosts in the card's subnet, or else on a stand-in switc
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from ipaddress import IPv4Interface, IPv4Network, IPv6Interface, IPv6Network
 from typing import NamedTuple
 
@@ -18,19 +18,28 @@ from multicast_harness._internal.ingest.draft.site_network.hosts import Bundling
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.ingest.draft.vlan import choose_vlan, vlan_by_address
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.cabling import Cabling, Candidate, for_interface
-from multicast_harness._internal.site.descriptions import Certainty, contains_name
+from multicast_harness._internal.site.cabling import Cabling, Candidate
+from multicast_harness._internal.site.descriptions import Certainty
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.site.neighbours import Neighbour, discover_links
 from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
+from multicast_harness._internal.site.port_selection import (
+    PortRequest,
+    Selection,
+    physical_links,
+    select_ports,
+)
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
 
 STAND_IN = "stand-in"
 """The name of the switch that connects the cards of a subnet in which no port is known."""
 Subnet = IPv4Network | IPv6Network
+HOST_LACP = {Bundling.LACP: "active", Bundling.STATIC: "off", Bundling.NONE: ""}
+"""The LACP mode of a host's uplink. A Linux bond in 802.3ad mode is active by default."""
 _Interface = IPv4Interface | IPv6Interface
+_TaggedAddress = tuple[int, _Interface]
 
 
 class Card(NamedTuple):
@@ -84,7 +93,7 @@ class Wiring:
         earlier: Wiring | None,
     ) -> None:
         devices = {name: switch.device for name, switch in switches.items()}
-        self._switches = switches
+        self._switches, self._nodes = switches, nodes
         self._cabling = Cabling(devices, discover_links(devices, neighbours, nodes))
         self._earlier = earlier
         self._sightings = {(seen.name, seen.port) for seen in neighbours}
@@ -101,42 +110,20 @@ class Wiring:
                 if routed is not None and routed.vlan and not routed.parent:
                     self._places.setdefault(address.network, (name, routed.vlan))
 
-    def guess_cluster_vlan(self, address: _Interface, tag: int) -> None:
-        """Place the subnet of a node's first link by the rules with which the importer selects the VLAN.
-
-        The evidence is a switch address, the node's ``tag``, or the name of a VLAN. Call this before
-        ``connect``, where the ports of the hosts take precedence.
-        """
-        subnet, vlan = address.network, tag
-        if subnet in self._places:
-            return
-        choice = vlan_by_address(self._cabling.devices, (), {"": str(address.ip)})
-        if choice is not None or not tag:
-            taken = {number for _, number in self._places.values()} if choice is None else set()
-            choice = choice or choose_vlan(self._cabling, (), {}, taken)
-            if choice.is_guess or choice.vlan in taken:
-                return
-            vlan = choice.vlan or DEFAULT_VLAN
-
-        def unlikeliness(switch: Switch) -> tuple[int, bool]:
-            # Among equals, a switch that declares the VLAN is preferred to one that may have learned it.
-            access_ports = sum(port.mode == "access" and port.vlan == vlan for port in switch.ports.values())
-            return -access_ports, vlan not in switch.device.vlans
-
-        for switch in sorted(self._switches.values(), key=unlikeliness):
-            if switch.has_vlan(vlan):
-                self._places[subnet] = switch.name, vlan
-                self._tentative.add(subnet)
-                return
-
-    def connect(self, hosts: Sequence[Host], labels: Mapping[Address, Sequence[str]]) -> None:
+    def connect(
+        self, hosts: Sequence[Host], labels: Mapping[Address, Sequence[str]], links: Sequence[_TaggedAddress]
+    ) -> None:
         """Find the ports of the cards that the input describes.
 
-        ``labels`` holds the words, such as "ring1", by which a description may refer to an address.
+        ``labels`` holds the words, such as "ring1", by which a description may refer to an address. ``links``
+        holds one node's VLAN tag and address on each link of the cluster, and is empty for a mesh.
         """
-        candidates = {host.name: self._candidates(host.name, host) for host in hosts}
+        candidates = {}
         for host in hosts:
+            candidates[host.name] = self._candidates([host.name, *(str(a.value.ip) for a in host.addresses)])
             self._connect_named_cards(host, candidates[host.name])
+        if links:
+            self._guess_cluster_vlan(hosts, *links[0], is_only_link=len(links) == 1)
         self._learn_places(hosts)
         for needs_name in (True, False):
             for host in hosts:
@@ -158,36 +145,34 @@ class Wiring:
         names: Sequence[str],
         addresses: Mapping[str, _Interface],
         labels: Mapping[Address, Sequence[str]],
-    ) -> dict[Uplink, list[tuple[int, _Interface]]]:
+    ) -> dict[Uplink, list[_TaggedAddress]]:
         """Connect a host without files, and return its uplinks with their VLAN tags and addresses.
 
         ``names`` holds the host's name and its aliases. ``addresses`` is keyed by the name of a card, which
         keeps its port and its tag in later versions.
         """
-        candidates = self._physical(
-            self._cabling.candidates([*names, *(str(a.ip) for a in addresses.values())])
-        )
-        uplinks: dict[Uplink, list[tuple[int, _Interface]]] = {}
+        candidates = self._candidates([*names, *(str(address.ip) for address in addresses.values())])
+        uplinks: dict[Uplink, list[_TaggedAddress]] = {}
         if self._has_moved(names[0]):
             self.cables = {card: cable for card, cable in self.cables.items() if card.host != names[0]}
             self._stand_ins = {
                 card: found for card, found in self._stand_ins.items() if card.host != names[0]
             }
+        words = {name: frozenset([str(own.ip), *labels.get(own.ip, ())]) for name, own in addresses.items()}
+        vlans = {self._vlan_of(0, address) for address in addresses.values()}
         for name, address in addresses.items():
             card = Card(names[0], name)
             if card not in self._stand_ins:
-                own = [str(address.ip), *labels.get(address.ip, ())]
-                others = {word for other in addresses.values() for word in labels.get(other.ip, ())}
-                free = for_interface(self._free(candidates), own, others.difference(own))
-                self._stand_ins[card] = self._stand_in_uplink(card, address, free, uplinks)
+                request = PortRequest(names=words[name], other_names=frozenset().union(*words.values()))
+                selection = self._select_for_stand_in(request, candidates, self._vlan_of(0, address), vlans)
+                self._stand_ins[card] = self._stand_in_uplink(card, address, selection, uplinks)
             uplink, tag = self._stand_ins[card]
             uplinks.setdefault(uplink, []).append((tag, address))
         return uplinks
 
     def switch_links(self) -> tuple[SwitchLink, ...]:
         """Return the cables between the switches. Call this after all hosts have been connected."""
-        taken = {(cable.switch, cable.port) for cable in self.cables.values()}
-        paired = SwitchCables(self._cabling, None, (), taken)
+        paired = SwitchCables(self._cabling, None, (), self._taken)
         links = [SwitchLink(cable.ends) for cable in paired.cables]
         links += (SwitchLink(link.ends, is_guess=True) for link in paired.links() if not link.why)
         if self._earlier is None:
@@ -216,29 +201,53 @@ class Wiring:
 
     # --- hosts with files -----------------------------------------------------------------------------------
 
-    def _candidates(self, name: str, host: Host) -> list[Candidate]:
-        return self._physical(
-            self._cabling.candidates([name, *(str(own.value.ip) for own in host.addresses)])
-        )
-
-    def _physical(self, candidates: Sequence[Candidate]) -> list[Candidate]:
-        """Replace each LAG with its members, and omit doubtful ports if there are better ones."""
-        reliable = [found for found in candidates if found.certainty > Certainty.DOUBTFUL] or candidates
-        ports: dict[tuple[str, str], Candidate] = {}
-        for found in sorted(reliable, key=lambda found: found.port is None):
-            names = found.lag.members if found.port is None and found.lag is not None else [found.name]
-            for name in filter(None, names):
-                port = self._switches[found.switch].port(name)
-                ports.setdefault((found.switch, name), replace(found, port=port))
-        return list(ports.values())
+    def _candidates(self, names: Sequence[str]) -> list[Candidate]:
+        """Return the ports and LAGs that may lead to a host, if the configurations define their links."""
+        found = self._cabling.candidates(names)
+        return [each for each in found if each.port is not None or (each.lag and each.lag.members)]
 
     def _connect_named_cards(self, host: Host, candidates: Sequence[Candidate]) -> None:
         """Connect each card that the evidence for exactly one port names."""
         cards = [name for name, found in host.tracer.interfaces.items() if not found.kind]
+        reliable = [found for found in candidates if found.certainty > Certainty.DOUBTFUL]
+        links = physical_links(reliable or candidates)
         for name in cards:
-            named = [found for found in candidates if contains_name(found.said, name)]
-            if len(named) == 1 and sum(contains_name(named[0].said, other) for other in cards) == 1:
-                self.cables[Card(host.name, name)] = Cable(switch=named[0].switch, port=named[0].name)
+            named = [link for link in links if link.names(name)]
+            if len(named) == 1 and sum(map(named[0].names, cards)) == 1:
+                cable = Cable(switch=named[0].candidate.switch, port=named[0].port)
+                self.cables[Card(host.name, name)] = cable
+
+    def _guess_cluster_vlan(
+        self, hosts: Sequence[Host], tag: int, address: _Interface, *, is_only_link: bool
+    ) -> None:
+        """Place the subnet of the first link by the rules with which the importer selects the VLAN.
+
+        The evidence is a switch address or the node's ``tag``. The nodes' ports and the names of the VLANs
+        count only if they cannot refer to another link.
+        """
+        subnet = address.network
+        if subnet in self._places:
+            return
+        choice = vlan_by_address(self._cabling.devices, (), {"": str(address.ip)})
+        if choice is None and not tag and is_only_link:
+            taken = {vlan for _, vlan in self._places.values()}
+            for host in hosts:
+                taken.update(vlan for other, (_, vlan) in self._places_of_ports(host) if other != subnet)
+            choice = choose_vlan(self._cabling, (), self._nodes, taken)
+            if choice.is_guess or choice.vlan in taken:
+                return
+        vlan = tag if choice is None else choice.vlan or DEFAULT_VLAN
+
+        def unlikeliness(switch: Switch) -> tuple[int, bool]:
+            # Among equals, a switch that declares the VLAN is preferred to one that may have learned it.
+            access_ports = sum(port.mode == "access" and port.vlan == vlan for port in switch.ports.values())
+            return -access_ports, vlan not in switch.device.vlans
+
+        for switch in sorted(self._switches.values(), key=unlikeliness):
+            if vlan and switch.has_vlan(vlan):
+                self._places[subnet] = switch.name, vlan
+                self._tentative.add(subnet)
+                return
 
     def _connect_uplink(
         self,
@@ -253,37 +262,29 @@ class Wiring:
         loose = self._loose_cards(host, uplink)
         if not loose:
             return
-        addresses = list(_tagged_addresses(host, uplink))
-        own = {*uplink.cards, *(str(address.ip) for _, address in addresses)}
-        own.update(label for _, address in addresses for label in labels.get(address.ip, ()))
-        own.update(
-            name
-            for ways in host.exits.values()
-            for way in ways
-            if way.uplink == uplink
-            for name in way.layers
+        others = set(host.tracer.interfaces)
+        for other in host.uplinks.values():
+            others |= _names_of(host, other, labels)
+        request = PortRequest(
+            cards=tuple(card.name for card in loose),
+            lacp=HOST_LACP[uplink.bundling],
+            names=_names_of(host, uplink, labels),
+            other_names=frozenset(others),
         )
-        free = for_interface(self._free(candidates), own, host.tracer.interfaces.keys() - own, len(loose))
-        if needs_name:
-            free = [found for found in free if found.names_any(own)]
-
-        def misfit(found: Candidate) -> tuple[int, bool]:
-            port = self._group(found)
-            missing = 0
-            for tag, address in addresses:
-                vlan = tag or self._places.get(address.network, ("", None))[1]
-                missing += vlan is not None and vlan not in member_vlans(port)
-            return missing, lag_bundling(port) is not uplink.bundling
-
-        free.sort(key=misfit)
-        is_tied = len(free) > len(loose) and misfit(free[len(loose)]) == misfit(free[len(loose) - 1])
-        # A port that does not fit may belong to another uplink of the host.
-        has_rival = not needs_name and any(
-            self._loose_cards(host, other) for other in host.uplinks.values() if other != uplink
+        free = self._free(candidates)
+        free = request.named_ports(free) if needs_name else request.plausible_ports(free)
+        vlans = {self._vlan_of(*entry) for entry in _tagged_addresses(host, uplink)} - {None}
+        selection = select_ports(
+            request,
+            free,
+            lambda found: len(vlans - member_vlans(self._group(found))),
+            taken=self._taken,
+            has_rival=any(self._loose_cards(host, each) for each in host.uplinks.values() if each != uplink),
         )
-        for card, found in zip(loose, free, strict=False):
-            if not (has_rival and misfit(found)[0]):
-                self.cables[card] = Cable(switch=found.switch, port=found.name, is_guess=is_tied)
+        for card, link in zip(loose, selection.links, strict=True):
+            if link is not None:
+                is_guess = selection.is_guess
+                self.cables[card] = Cable(switch=link.candidate.switch, port=link.port, is_guess=is_guess)
 
     def _learn_places(self, hosts: Sequence[Host]) -> None:
         """Place each subnet in the VLAN that most of its ports have, because a single port can be wrong."""
@@ -311,24 +312,30 @@ class Wiring:
 
     def _has_place(self, host: Host, uplink: Uplink) -> bool:
         """Return whether the VLAN of any address above an uplink is known."""
-        return any(tag or address.network in self._places for tag, address in _tagged_addresses(host, uplink))
+        return any(self._vlan_of(*entry) for entry in _tagged_addresses(host, uplink))
+
+    def _vlan_of(self, tag: int, address: _Interface) -> int | None:
+        return tag or self._places.get(address.network, ("", None))[1]
 
     def _loose_cards(self, host: Host, uplink: Uplink) -> list[Card]:
         return [card for name in uplink.cards if (card := Card(host.name, name)) not in self.cables]
 
+    @property
+    def _taken(self) -> set[tuple[str, str]]:
+        return {(cable.switch, cable.port) for cable in self.cables.values()}
+
     def _free(self, candidates: Sequence[Candidate]) -> list[Candidate]:
-        taken = {(cable.switch, cable.port) for cable in self.cables.values()}
-        return [found for found in candidates if (found.switch, found.name) not in taken]
+        """Return the candidates that have an unused link."""
+        taken = self._taken
+        unused = [
+            link for link in physical_links(candidates) if (link.candidate.switch, link.port) not in taken
+        ]
+        return [found for found in candidates if any(link.candidate is found for link in unused)]
 
     def _group(self, candidate: Candidate) -> Port:
         return self._switches[candidate.switch].group(candidate.name)
 
-    def _bundle(self, candidate: Candidate) -> object:
-        """Return a value that is equal for the members of a LAG, also across an MLAG pair."""
-        group = self._group(candidate)
-        return group.mlag or (candidate.switch, group.name)
-
-    def _matching_port(self, addresses: Sequence[tuple[int, _Interface]]) -> Cable:
+    def _matching_port(self, addresses: Sequence[_TaggedAddress]) -> Cable:
         """Return a port that puts some tagged or untagged addresses next to the others in their subnets."""
         if not addresses:  # The card only carries the queries of a bridge.
             return Cable(switch=STAND_IN, is_guess=True)
@@ -353,38 +360,64 @@ class Wiring:
         lost = self._earlier._sightings - self._sightings if self._earlier else set()
         return any(match_device_name(name, [host]) for name, _ in lost)
 
+    def _select_for_stand_in(
+        self,
+        request: PortRequest,
+        candidates: Sequence[Candidate],
+        vlan: int | None,
+        vlans: Collection[object],
+    ) -> Selection[Candidate]:
+        """Select a port in ``vlan``. If that is unknown, avoid the ``vlans`` of the host's other links."""
+
+        def is_misfit(found: Candidate) -> bool:
+            port = self._group(found)
+            return vlan not in member_vlans(port) if vlan else port.mode == "access" and port.vlan in vlans
+
+        free = request.plausible_ports(self._free(candidates))
+        return select_ports(request, free, is_misfit, taken=self._taken)
+
     def _stand_in_uplink(
-        self, card: Card, address: _Interface, free: Sequence[Candidate], existing: Iterable[Uplink]
+        self, card: Card, address: _Interface, selection: Selection[Candidate], existing: Iterable[Uplink]
     ) -> tuple[Uplink, int]:
-        """Return the uplink and the tag that suit a port in the VLAN of an address, or else any free port."""
-        vlan = self._places.get(address.network, ("", None))[1]
-        fitting = [found for found in free if vlan in member_vlans(self._group(found))]
-        for uplink in () if fitting else existing:
+        """Return the uplink and the tag that suit the selected ports, or a trunk that the host has."""
+        vlan, members = self._vlan_of(0, address), list(filter(None, selection.links))
+        is_fitting = any(vlan in member_vlans(self._group(link.candidate)) for link in members)
+        for uplink in existing:
             cable = self.cables[Card(card.host, uplink.cards[0])]
             port = self._switches[cable.switch].group(cable.port) if cable.port else Port(name="")
-            if vlan and port.mode == "trunk" and vlan in member_vlans(port):
+            if vlan and not is_fitting and port.mode == "trunk" and vlan in member_vlans(port):
                 return uplink, 0 if vlan == untagged_vlan(port) else vlan
-        if not free:
+        if not members:
             self.cables[card] = self._matching_port([(0, address)])
             return Uplink(name=card.name, cards=(card.name,)), 0
-        choices = fitting or free
-        switch, port = self._switches[choices[0].switch], self._group(choices[0])
-        members = [found for found in choices if self._bundle(found) == self._bundle(choices[0])]
-        is_guess = len(members) < len(choices)
+        switch, port = self._switches[members[0].candidate.switch], self._group(members[0].candidate)
+        is_guess = selection.is_guess
         if vlan is None and port.mode == "trunk":
             carried = member_vlans(port) & switch.device.vlans.keys()
             vlan, is_guess = min(carried - {DEFAULT_VLAN}, default=untagged_vlan(port)), True
-        names = [f"{card.name}m{number}" for number in range(len(members))] if port.members else [card.name]
-        for name, found in zip(names, members, strict=True):
+        names = [card.name]
+        if members[0].candidate.lag is not None:
+            names = [f"{card.name}m{number}" for number in range(len(members))]
+        for name, link in zip(names, members, strict=True):
             self.cables[Card(card.host, name)] = Cable(
-                switch=found.switch, port=found.name, is_guess=is_guess
+                switch=link.candidate.switch, port=link.port, is_guess=is_guess
             )
         tag = vlan if vlan and port.mode == "trunk" and vlan != untagged_vlan(port) else 0
         self._places.setdefault(address.network, (switch.name, tag or untagged_vlan(port) or DEFAULT_VLAN))
         return Uplink(name=card.name, cards=tuple(names), bundling=lag_bundling(port)), tag
 
 
-def _tagged_addresses(host: Host, uplink: Uplink) -> Iterator[tuple[int, _Interface]]:
+def _names_of(host: Host, uplink: Uplink, labels: Mapping[Address, Sequence[str]]) -> frozenset[str]:
+    """Return the words by which a description may refer to an uplink."""
+    names = set(uplink.cards)
+    for _, address in _tagged_addresses(host, uplink):
+        names.update([str(address.ip)], labels.get(address.ip, ()))
+    for ways in host.exits.values():
+        names.update(name for way in ways if way.uplink == uplink for name in way.layers)
+    return frozenset(names)
+
+
+def _tagged_addresses(host: Host, uplink: Uplink) -> Iterator[_TaggedAddress]:
     """Yield the addresses above an uplink, each with its outer VLAN tag or 0."""
     for own in host.addresses:
         for way in host.exits[own.interface]:

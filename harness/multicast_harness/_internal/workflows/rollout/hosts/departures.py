@@ -11,7 +11,7 @@ from multicast_harness._internal.ingest.draft.model import Draft, DraftNode
 from multicast_harness._internal.ingest.draft.nodes import node_name
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.vlan_ranges import vlans
-from multicast_harness._internal.workflows.rollout.hosts.state import kept_down
+from multicast_harness._internal.workflows.rollout.hosts.interfaces import kept_down
 from multicast_harness._internal.workflows.rollout.site import Deployment
 
 _STARTS = re.compile(r"(?:auto|allow-\w+) +(?P<names>.+)")

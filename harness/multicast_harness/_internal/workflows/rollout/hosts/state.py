@@ -6,7 +6,6 @@ address and each guest reaches the network, and looks up all other settings in `
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import suppress
@@ -14,18 +13,28 @@ from dataclasses import dataclass, field, replace
 from enum import Enum, auto
 from functools import cached_property, lru_cache
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface
-from itertools import pairwise, product
+from itertools import pairwise
 
 from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.attachments import Attachment, FrameTracer, Tags
-from multicast_harness._internal.site.devices import Device, State
+from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, format_ranges
 from multicast_harness._internal.workflows.rollout.hosts.card_names import (
     lines_naming,
     orphaned_cards,
     renamed_cards,
+)
+from multicast_harness._internal.workflows.rollout.hosts.interfaces import (
+    down_interfaces,
+    guest_interfaces,
+    inactive_interfaces,
+    interface_settings,
+    is_bare,
+    started_interfaces,
+    usable_addresses,
+    without_arp,
 )
 from multicast_harness._internal.workflows.rollout.hosts.routes import (
     DEFAULT,
@@ -47,17 +56,6 @@ _MAX_USUAL_MTU = 10_000
 _DIVERTED = "is assumed to have no guests, because a new VLAN interface on its uplink takes these frames"
 _NOT_CARRIED = "is assumed to need no uplink, because its switch port does not carry these VLANs"
 _MIN_WILDCARD_VLANS = 3000
-_ENABLES_IPV6 = re.compile(
-    r"\s*(?:iface \S+ inet6 (?:dhcp|auto)\b|dhcp6: *(?:true|yes)|\[ipv6]method=(?:auto|dhcp)"
-    r"|\[Network]DHCP ?= ?ipv6)"
-)
-_STAYS_DOWN = re.compile(
-    r"(?:link[-_]down +(?:yes|on)|activation-mode: *\W?(?:off|manual)|ActivationPolicy ?= ?(?:always-)?down"
-    r"|Unmanaged ?= ?(?:yes|true)|(?:connection\.)?autoconnect ?[:=] *(?:no|false)|ONBOOT=\W?no)\W?$",
-    re.IGNORECASE,
-)
-_NO_ARP = re.compile(r"ARP ?= ?(?:no|false|off|0)$|(?:post-|pre-)?up ip link set .* arp off$", re.IGNORECASE)
-_STARTS = re.compile(r"\s*(?:auto|allow-\S+)\s")
 _OF_GUESTS = frozenset({"software", "snooping", "filters_vlans", "bridge_mtu"})
 """The settings that every bridge has. They cannot harm the guests of a bridge that is new."""
 _SIMULATED = frozenset({"snooping", "querier", "query_use_ifaddr", "router", "vlan_snooping"})
@@ -131,12 +129,18 @@ class HostComparison:
 
     def __init__(self, old: Configuration, new: Configuration, site: Surroundings) -> None:
         self._old, self._new, self._site = old, new, site
-        self._before, self._after = _settings(old.device), _settings(new.device)
+        self._before, self._after = interface_settings(old.device), interface_settings(new.device)
         down = inactive_interfaces(new, old)
-        self._was, self._now = FrameTracer(old.device, _down(old.device)), FrameTracer(new.device, down)
+        self._was, self._now = (
+            FrameTracer(old.device, down_interfaces(old.device)),
+            FrameTracer(new.device, down),
+        )
         self._cards = renamed_cards(self._was, self._now)
         self._undiverted = FrameTracer(new.device, down, diverts=False)
-        self._old_addresses, self._new_addresses = _addresses(old, self._was), _addresses(new, self._now)
+        self._old_addresses, self._new_addresses = (
+            usable_addresses(old, self._was),
+            usable_addresses(new, self._now),
+        )
         self._used_layers: set[str] = set()
         """The old and new interfaces below the kept attachments, which are compared before the settings."""
 
@@ -187,9 +191,9 @@ class HostComparison:
     @cached_property
     def in_use(self) -> set[str]:
         """The old and new names of the remaining interfaces that may carry traffic before the change."""
-        names = _started(self._old, self._was)
+        names = started_interfaces(self._old, self._was)
         for name, interface in self._was.interfaces.items():
-            if interface.addresses or interface.kind or not _is_bare(self._was, name):
+            if interface.addresses or interface.kind or not is_bare(self._was, name):
                 names.add(name)
         return (names & self._now.interfaces.keys()) | {*self.renamed, *self.renamed.values()}
 
@@ -221,7 +225,7 @@ class HostComparison:
     # --- removals -------------------------------------------------------------------------------------------
 
     def _compare_addresses(self) -> Iterator[Difference]:
-        without_arp = _configured_by(self._new, _NO_ARP) - _configured_by(self._old, _NO_ARP)
+        silenced = without_arp(self._new) - without_arp(self._old)
         for name, address in self._old_addresses:
             before = self._after_renaming(self._was.from_host(name))
             owners = [owner for owner, other in self._new_addresses if _covers(other, address)]
@@ -229,7 +233,7 @@ class HostComparison:
             # Without an uplink, an address serves only the guests of its own bridge.
             is_kept = bool(owners) if before else self.renamed.get(name, name) in owners
             problems = list(self._compare_attachments(before, after))
-            if before and owners and without_arp.issuperset(owners):
+            if before and owners and silenced.issuperset(owners):
                 problems.append((Severity.LOSS, "is unreachable, because address resolution is turned off"))
             if owners and all(_parse(other) != _parse(address) for _, other in self._new_addresses):
                 problems.append(
@@ -263,7 +267,7 @@ class HostComparison:
         return Severity.LOSS, "is removed"
 
     def _compare_guests(self) -> Iterator[Difference]:
-        for name in _guest_interfaces(self._was):
+        for name in guest_interfaces(self._was):
             new_name, where = self.renamed.get(name, name), f"{name} on {self._site.host}"
             new = self._now.interfaces.get(new_name)
             if new is None or not new.kind or new_name in self._now.down:
@@ -296,11 +300,11 @@ class HostComparison:
 
     def _compare_bare_ports(self) -> Iterator[Difference]:
         """Yield the changes to ports that are up without an address, as for macvlans or unnumbered BGP."""
-        started = _started(self._new, self._now)
-        for name in _started(self._old, self._was) - {"lo", *self._cards}:
-            if self._was.interfaces[name].kind or not _is_bare(self._was, name):
+        started = started_interfaces(self._new, self._now)
+        for name in started_interfaces(self._old, self._was) - {"lo", *self._cards}:
+            if self._was.interfaces[name].kind or not is_bare(self._was, name):
                 continue
-            if name not in self._now.interfaces or (name not in started and _is_bare(self._now, name)):
+            if name not in self._now.interfaces or (name not in started and is_bare(self._now, name)):
                 yield Difference(
                     Severity.UNVERIFIED, name, "port", f"{name} is no longer up, but may be in use"
                 )
@@ -460,112 +464,6 @@ class HostComparison:
             if len(masters := self._now.masters(name)) > max(1, len(self._was.masters(name))):
                 reason = f"{name} is a port of {' and '.join(masters)}, but can belong to only one of them"
                 yield Difference(Severity.UNVERIFIED, name, "master", reason)
-
-
-def _settings(device: Device) -> dict[str, dict[str, object]]:
-    """Return the settings of each interface. The settings of the whole host have an empty name."""
-    found: dict[str, dict[str, object]] = {name: {} for name in ("", *device.network.interfaces)}
-    found[""] = {"groups": device.static_groups, "kernel": device.kernel}
-    found[""] |= {"vlan_snooping": device.snooping.vlans, "vlan_queriers": device.querier.vlans}
-    for port in (*device.ports.values(), *device.lags.values()):
-        found.setdefault(port.name, {}).update(port.settings, mode=port.bundling or None)
-        if port.name in device.lags and not port.bundling:
-            found[port.name]["mode"] = "default"
-    for name, routed in device.routed.items():
-        found[name].update(routed.settings, vrf=routed.vrf or None)
-    for name, tunnel in device.tunnels.items():
-        found[name].update(local=tunnel.local, underlay=tunnel.over)
-    for name, bridge in device.bridges.items():
-        found[name].update(bridge.settings, software=bridge.kind, filters_vlans=bridge.vlan_aware)
-        found[name].update(snooping=bridge.snooping.is_on, querier=bridge.querier.is_on or None)
-        found[name]["bridge_mtu"] = bridge.settings.get("mtu") if "ifupdown" in device.platform else None
-        for port_name, options in bridge.port_options.items():
-            found.setdefault(port_name, {}).update(options)
-    return found
-
-
-def inactive_interfaces(host: Configuration, earlier: Configuration | None) -> set[str]:
-    """Return the interfaces of a host that pass no frames.
-
-    An interface that is not started at boot in the ``earlier`` version either may be started in another way.
-    """
-
-    def not_created(version: Configuration) -> set[str]:
-        # A bridge that loses its definition is not created, even if its ports still refer to it.
-        return _not_started(_settings(version.device)) | kept_down(version) | _undefined(version.device)
-
-    return _down(host.device) | (not_created(host) - (not_created(earlier) if earlier else set()))
-
-
-def _down(device: Device) -> set[str]:
-    """Return the interfaces that are down. The carrier of a bridge depends on its running guests."""
-    return {
-        name
-        for name, interface in device.network.interfaces.items()
-        if not (interface.is_enabled if name in device.bridges else interface.is_working)
-    }
-
-
-def _undefined(device: Device) -> set[str]:
-    return {name for name, bridge in device.bridges.items() if bridge.snooping is State.UNKNOWN}
-
-
-def kept_down(host: Configuration) -> set[str]:
-    """Return the interfaces that are configured to stay down."""
-    return _configured_by(host, _STAYS_DOWN)
-
-
-def _configured_by(host: Configuration, pattern: re.Pattern[str]) -> set[str]:
-    """Return the interfaces that have a line which matches a pattern."""
-    lines = (line for line in host.ledger.lines if pattern.match(line.text.strip()))
-    return {name for line in lines for name in host.ledger.subjects(line)}
-
-
-def _not_started(settings: Mapping[str, Mapping[str, object]]) -> set[str]:
-    return {name for name, own in settings.items() if own.get("autostart") is False}
-
-
-def _addresses(configuration: Configuration, tracer: FrameTracer) -> list[tuple[str, str]]:
-    """Return the usable addresses of a host, each with the name of its interface."""
-    found = [(name, text) for name, own in tracer.interfaces.items() for text in own.addresses or ()]
-    # The model holds neither automatic IPv6 addresses nor the virtual addresses of ifupdown2.
-    section = ""
-    for line in configuration.ledger.lines:
-        section = line.text if line.text.startswith("[") else section
-        words, names = line.text.partition("#")[0].split(), configuration.ledger.subjects(line)
-        if _ENABLES_IPV6.match(section + line.text):
-            found += product(names, ["dhcp6"])
-        elif words[:1] == ["address-virtual"]:
-            found += product(names, words[2:])
-    usable = (entry for entry in found if entry[0] not in tracer.down and not tracer.masters(entry[0]))
-    return [(name, text) for name, text in usable if not text.startswith(("fe80:", "127.", "::1/"))]
-
-
-def _started(configuration: Configuration, tracer: FrameTracer) -> set[str]:
-    """Return the interfaces that are brought up for their own sake. Only ifupdown defines others."""
-    ledger, names = configuration.ledger, tracer.interfaces.keys() - tracer.down
-    if "ifupdown" not in configuration.platform.name:
-        return names
-    return names & {
-        name for line in ledger.lines if _STARTS.match(line.text) for name in ledger.subjects(line)
-    }
-
-
-def _is_bare(tracer: FrameTracer, name: str) -> bool:
-    """Return whether an interface has neither an address nor another interface on top of it."""
-    interface = tracer.interfaces[name]
-    is_parent = (other.parent == name for other in tracer.interfaces.values())
-    return not (interface.addresses or interface.master or any(is_parent))
-
-
-def _guest_interfaces(tracer: FrameTracer) -> Iterator[str]:
-    """Yield the bridges, and the VLAN interfaces and bonds that may exist for the macvlans of guests."""
-    for name, interface in tracer.interfaces.items():
-        is_for_guests = interface.kind == "bridge" or (
-            interface.kind in {"vlan", "bond"} and _is_bare(tracer, name)
-        )
-        if is_for_guests and name not in tracer.down:
-            yield name
 
 
 def _families(terms: Counter[str]) -> set[int]:

@@ -17,6 +17,7 @@ from multicast_harness._internal.ingest.draft.hosts.uplinks import ipv4_addresse
 from multicast_harness._internal.ingest.draft.site_network.hosts import Bundling, Host, Uplink
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.ingest.draft.site_network.wiring import (
+    HOST_LACP,
     STAND_IN,
     Cable,
     Card,
@@ -39,8 +40,6 @@ from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 _AUTO_EDGE_S = 3.0
 """The time after which a rapid spanning tree treats a port without BPDUs as an edge port (IEEE 802.1D)."""
 _ACTIVE = "active"
-_HOST_MODES = {Bundling.LACP: _ACTIVE, Bundling.STATIC: "off", Bundling.NONE: ""}
-"""The LACP mode of a host's uplink. A Linux bond in 802.3ad mode is active by default."""
 PortKey = tuple[str, str]
 """Identifies a port across changes of its settings: a switch or an MLAG pair, and a name."""
 
@@ -364,7 +363,7 @@ def _bundling_fault(port: ActivePort, uplinks: Collection[Uplink], cards: Sequen
     """Return the reason why a port and the host's end of its links do not form a working link."""
     uplink, host = next(iter(uplinks)), cards[0].host
     # A bond that has no LACP partner falls back to its first link, so only the switch's end can suspend.
-    if any(lacks_lacp_partner(port.lacp, _HOST_MODES[each.bundling]) for each in uplinks):
+    if any(lacks_lacp_partner(port.lacp, HOST_LACP[each.bundling]) for each in uplinks):
         return f"{port.title} runs LACP, but {uplink.name} of {host} does not"
     if port.bundling is Bundling.STATIC and uplink.bundling is not Bundling.STATIC and len(cards) > 1:
         return f"{port.title} is a static LAG, but {uplink.name} of {host} is not"

@@ -36,7 +36,7 @@ from multicast_harness._internal.workflows.rollout.cluster_versions import (
 )
 from multicast_harness._internal.workflows.rollout.edited_archives import has_edited_front_end
 from multicast_harness._internal.workflows.rollout.hosts.card_names import renamed_cards
-from multicast_harness._internal.workflows.rollout.hosts.state import inactive_interfaces
+from multicast_harness._internal.workflows.rollout.hosts.interfaces import inactive_interfaces
 from multicast_harness._internal.workflows.rollout.needs.flows import NamedFlow
 from multicast_harness._internal.workflows.rollout.needs.service_files import read_service_files
 from multicast_harness._internal.workflows.rollout.needs.state import (
@@ -234,10 +234,7 @@ class _Resolver:
                 for was, now in renamed_cards(FrameTracer(before.device), hosts[name].tracer).items():
                     if Card(name, was) in wiring.cables:
                         wiring.cables.setdefault(Card(name, now), wiring.cables[Card(name, was)])
-        # Other clusters work behind a stand-in switch as they do behind the real one, and may have a mesh.
-        if config.transport.needs_multicast:
-            _guess_cluster_vlan(wiring, config, hosts)
-        wiring.connect(list(hosts.values()), self._labels)
+        wiring.connect(list(hosts.values()), self._labels, _switched_links(config, hosts))
         # A stand-in with a known port shows the VLAN of a subnet, and a host with files shows its prefix
         # length.
         subnets = [own.value for host in hosts.values() for own in host.addresses]
@@ -405,18 +402,25 @@ class _Resolver:
         yield from state.ceph.assumptions if state.ceph else ()
 
 
-def _guess_cluster_vlan(wiring: Wiring, config: ClusterConfig, hosts: Mapping[str, Host]) -> None:
-    """Place the subnet of the first link on one of the site's switches, in case no port names a node."""
+def _switched_links(
+    config: ClusterConfig, hosts: Mapping[str, Host]
+) -> list[tuple[int, IPv4Interface | IPv6Interface]]:
+    """Return one node's VLAN tag and address on each link, or nothing if the first link may be a mesh."""
+    meshed = find_direct_cables([(hosts, {})])
     for node in cluster_nodes(config):
-        address = next(iter(link_addresses(config, node).values()), None)
-        if address is None:
-            continue
-        if node not in hosts:
-            wiring.guess_cluster_vlan(ip_interface((address, _USUAL_PREFIX[address.version])), 0)
-        elif own := hosts[node].find(address):
-            tags = [path.tags[0] for path in hosts[node].exits[own.interface] if path.tags]
-            wiring.guess_cluster_vlan(own.value, tags[0] if tags else 0)
-        return
+        links = []
+        for address in filter(None, link_addresses(config, node).values()):
+            own = hosts[node].find(address) if node in hosts else None
+            if own is None:
+                links.append((0, ip_interface((address, _USUAL_PREFIX[address.version]))))
+                continue
+            paths = hosts[node].exits[own.interface]
+            if not links and any(Card(node, path.uplink.cards[0]) in meshed for path in paths):
+                return []
+            links.append((next((path.tags[0] for path in paths if path.tags), 0), own.value))
+        if links:
+            return links
+    return []
 
 
 def _with_old_names(

@@ -1,0 +1,170 @@
+"""Select the switch port of each network card among the ports that may lead to its host.
+
+The importer, the replica and the rehearsal describe their hosts differently, but all select ports here.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable, Sequence
+from dataclasses import dataclass
+from typing import Generic, TypeVar
+
+from multicast_harness._internal.site.cabling import Candidate, for_interface
+from multicast_harness._internal.site.descriptions import Certainty, contains_name, link_labels
+from multicast_harness._internal.site.link_rules import is_lacp_mismatch
+
+_LINK_OF_LABEL = {label: number for number in range(8) for label in link_labels(number)}
+_C = TypeVar("_C", bound=Candidate)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PortRequest:
+    """A bond or a single card that needs switch ports. Without ``cards``, it adapts to the best port.
+
+    ``lacp`` is "active" for an LACP bond, "off" for a bond that needs a static LAG, and otherwise empty.
+    ``names`` holds the interfaces, addresses and link labels by which a description may refer to the bond or
+    card. ``other_names`` holds those of the host's other interfaces.
+    """
+
+    cards: tuple[str, ...] = ()
+    lacp: str = ""
+    names: frozenset[str] = frozenset()
+    other_names: frozenset[str] = frozenset()
+
+    def named_ports(self, candidates: Sequence[_C]) -> list[_C]:
+        """Return the ports whose description or neighbour entry refers to this bond or card."""
+        own, _ = self._reliable_names(candidates)
+        return [candidate for candidate in candidates if candidate.names_any(own)]
+
+    def plausible_ports(self, candidates: Sequence[_C]) -> list[_C]:
+        """Return the named ports. If they are too few, add the ports that refer to no other interface."""
+        return for_interface(candidates, *self._reliable_names(candidates), len(self.cards) or 1)
+
+    def suits_lag(self, candidate: Candidate) -> bool:
+        """Return whether a port has the link aggregation that the host requires."""
+        if candidate.lag is None or not self.lacp:
+            return not self.cards or (candidate.lag is None and not self.lacp)
+        return not is_lacp_mismatch(self.lacp, candidate.lag.lacp or self.lacp)
+
+    def _reliable_names(self, candidates: Sequence[Candidate]) -> tuple[frozenset[str], frozenset[str]]:
+        """Return the own and the other names, without the link labels that could mislead."""
+        own, others = self.names, self.other_names - self.names
+        labels = frozenset(_LINK_OF_LABEL)
+        used = {_LINK_OF_LABEL[label] for label in (own | others) & labels}
+        if not used:
+            return own, others
+        described = set()
+        for label, number in _LINK_OF_LABEL.items():
+            if any(candidate.names_any([label]) for candidate in candidates):
+                described.add(number)
+        # The descriptions have another numbering if they count ring1 and ring2 for the links 0 and 1.
+        if described - used and used - described:
+            return own - labels, others - labels
+        if any(candidate.names_any(own - labels) for candidate in candidates):
+            return own - labels, others
+        return own, others
+
+
+@dataclass(frozen=True, slots=True)
+class PortLink(Generic[_C]):
+    """A physical link. ``port`` is the name of a LAG without known members, or empty for an unknown port."""
+
+    candidate: _C
+    port: str
+
+    def names(self, card: str) -> bool:
+        """Return whether the evidence for this port names a card."""
+        is_own = self.candidate.port is None or self.candidate.port.name == self.port
+        return is_own and contains_name(self.candidate.said, card)
+
+
+@dataclass(frozen=True, slots=True)
+class Selection(Generic[_C]):
+    """The link of each card of a request, or None. ``is_guess`` is true if other ports are as likely."""
+
+    links: Sequence[PortLink[_C] | None]
+    is_guess: bool = False
+
+
+def physical_links(candidates: Iterable[_C]) -> list[PortLink[_C]]:
+    """Return the links of some ports, followed by the other members of their LAGs."""
+    links: dict[tuple[str, str], PortLink[_C]] = {}
+    members: dict[tuple[str, str], PortLink[_C]] = {}
+    for candidate in candidates:
+        switch, lag = candidate.switch, candidate.lag
+        if candidate.port is not None or lag is None:
+            links.setdefault((switch, candidate.name or candidate.why), PortLink(candidate, candidate.name))
+        if lag is not None:
+            members |= {(switch, name): PortLink(candidate, name) for name in lag.members or [lag.name]}
+    return [*links.values(), *(link for end, link in members.items() if end not in links)]
+
+
+def pair_cards(cards: Sequence[str], links: Sequence[PortLink[_C]]) -> list[PortLink[_C] | None]:
+    """Return the first link that names each card, or else the next remaining link, or else None."""
+    remaining = list(links)
+    named = {}
+    for card in cards:
+        if link := next((link for link in remaining if link.names(card)), None):
+            named[card] = link
+            remaining.remove(link)
+    # A second port that names a card is not the port of another card, unless there is no better one.
+    others = iter(sorted(remaining, key=lambda link: any(map(link.names, named))))
+    return [named.get(card) or next(others, None) for card in cards]
+
+
+def select_ports(
+    request: PortRequest,
+    candidates: Sequence[_C],
+    missing_vlans: Callable[[_C], int],
+    *,
+    taken: Collection[tuple[str, str]] = (),
+    has_rival: bool = False,
+) -> Selection[_C]:
+    """Select the ports of a request among its plausible ports, which are ordered by their certainty.
+
+    A port that the evidence names ranks first, even if it is misconfigured. Further ports are ranked by the
+    number of the host's VLANs that they lack, and then by their link aggregation. If the host has a rival
+    bond or card, an unnamed port that lacks a VLAN is left to that rival.
+    """
+    named = request.named_ports(candidates)
+
+    def misfit(candidate: _C) -> tuple[bool, int, bool]:
+        return candidate not in named, missing_vlans(candidate), not request.suits_lag(candidate)
+
+    # A doubtful port may lead to another device, so it must fit better than every reliable port.
+    reliable = [misfit(each)[:2] for each in candidates if each.certainty > Certainty.DOUBTFUL]
+    ranked = sorted(candidates, key=misfit)
+    if reliable:
+        to_beat = min(reliable)
+        ranked = [
+            each for each in ranked if each.certainty > Certainty.DOUBTFUL or misfit(each)[:2] < to_beat
+        ]
+    links = [link for link in physical_links(ranked) if (link.candidate.switch, link.port) not in taken]
+    if not links:
+        return Selection([None] * len(request.cards))
+
+    best = min((link.candidate for link in links), key=ranked.index)
+    # The members of a LAG belong together, even if one peer of an MLAG pair lacks a VLAN.
+    bundle = [link for link in links if _is_same_lag(best, link.candidate)]
+    others = [link for link in links if link not in bundle]
+    others.sort(key=lambda link: (misfit(link.candidate), -link.candidate.certainty))
+    if has_rival:
+        others = [link for link in others if link.candidate in named or not missing_vlans(link.candidate)]
+        if best not in named and missing_vlans(best):
+            bundle = []
+    chosen = pair_cards(request.cards, [*bundle, *others]) if request.cards else list(bundle)
+
+    used = [link.candidate for link in chosen if link is not None]
+    unused = (link.candidate for link in (*bundle, *others) if link not in chosen)
+    is_tied = not set(map(misfit, used)).isdisjoint(map(misfit, unused))
+    return Selection(chosen, is_tied or any(each.certainty <= Certainty.DOUBTFUL for each in used))
+
+
+def _is_same_lag(first: Candidate, second: Candidate) -> bool:
+    """Return whether two candidates are one port, belong to one LAG, or are the legs of an MLAG."""
+    if first.lag is None or second.lag is None:
+        return first is second
+    if first.switch == second.switch:
+        return first.group == second.group
+    # The input may omit the MLAG settings, so similar LAGs on different switches also count.
+    return first.lag.mlag == second.lag.mlag and bool(first.lag.mlag or first.lag.vlan == second.lag.vlan)
