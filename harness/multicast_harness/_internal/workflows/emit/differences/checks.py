@@ -46,6 +46,9 @@ def list_checks(old: State, new: State) -> list[Check]:
             )
             new_lines = [line for line in new_lines if line.startswith(("permit", "deny"))]
             old_lines = [line for line in old_lines if line.startswith(("permit", "deny"))]
+        if expected:
+            # A reader would find "vlan 10" in "vlan 10,20".
+            unexpected = tuple(line for line in unexpected if not any(line in own for own in new_lines))
         if expected or unexpected:
             checks.append(Check(command=command, expected=expected, unexpected=unexpected))
         elif old_lines != new_lines:

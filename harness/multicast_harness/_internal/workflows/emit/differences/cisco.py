@@ -19,6 +19,7 @@ from multicast_harness._internal.ingest.tickets.cisco_access_lists import (
     split_sequence,
 )
 from multicast_harness._internal.ingest.tickets.editor import Entry
+from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
 from multicast_harness._internal.workflows.emit.differences.cisco_blocks import (
     EOS,
     GENERATED,
@@ -31,7 +32,11 @@ from multicast_harness._internal.workflows.emit.differences.cisco_globals import
     vlan_set_lines,
     write_configuration,
 )
-from multicast_harness._internal.workflows.emit.differences.cisco_interfaces import setting_of, with_ranges
+from multicast_harness._internal.workflows.emit.differences.cisco_interfaces import (
+    ALLOWED,
+    setting_of,
+    with_ranges,
+)
 from multicast_harness._internal.workflows.emit.differences.model import (
     Dialect,
     Edit,
@@ -72,8 +77,10 @@ class CiscoDialect(Dialect[CiscoEditor]):
             editor.group_numbered_list(number)
         _merge_interfaces(editor, configuration)
         for block in editor.entries:
-            # IOS derives the number of a remark from the entry after it.
             for entry in block.children:
+                if entry.text.startswith(ALLOWED) and (listed := vlans(entry.text.removeprefix(ALLOWED))):
+                    entry.text = f"{ALLOWED} {format_ranges(listed)}"
+                # IOS derives the number of a remark from the entry after it.
                 if self.platform == IOS and is_access_list(block.text) and is_remark(entry.text):
                     entry.text = split_sequence(entry.text)[1]
         for name in configuration.device.lags:

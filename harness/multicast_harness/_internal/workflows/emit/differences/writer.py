@@ -40,7 +40,7 @@ def settings_differ(old: State, new: State) -> bool:
 def write_change(old: State, new: State) -> SwitchChange:
     """Return the verified commands that lead from one state of a switch to another, and back."""
     if not supports(old, new):
-        return SwitchChange(withheld="commands cannot be applied to a configuration of this platform")
+        return SwitchChange(withheld="they cannot be tested for this platform")
     before, after = version_of(old), version_of(new)
     commands = _write(before, after, 0)
     if isinstance(commands, str):

@@ -2,46 +2,133 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
+from multicast_harness._internal.ingest.draft.site_network.switches import Switch
+from multicast_harness._internal.text import join_names
+from multicast_harness._internal.workflows.emit import data
+from multicast_harness._internal.workflows.emit.differences import list_checks, supports, write_change
 from multicast_harness._internal.workflows.rehearsal.instructions.model import (
     CommandKind,
     Commands,
     Instructions,
 )
-from multicast_harness._internal.workflows.rehearsal.switch_commands import switch_commands
-from multicast_harness._internal.workflows.rollout.ordering.steps import (
-    Action,
-    Transition,
+from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment
+from multicast_harness._internal.workflows.rollout.needs.state import SiteState
+from multicast_harness._internal.workflows.rollout.ordering.steps import Transition
+from multicast_harness._internal.workflows.rollout.ordering.switch_commands import (
+    SwitchCommands,
+    choose_commands,
+    switch_changes,
 )
+from multicast_harness._internal.workflows.rollout.ordering.switch_settings import settings_to_change
+
+_ACCESS_LIST_NOTE = "Ignore the sequence numbers and the counters. The switch may print ports by their names."
+_VLAN_LIST_NOTE = "The switch may print a list of VLANs with other ranges, or on several lines."
 
 
 def switch_instructions(transition: Transition) -> Instructions:
     """Return the instructions for a step that only changes switches."""
     found = Instructions()
-    before, after = transition.before, transition.after
-    for operation in transition.step.operations:
-        name = operation.device
-        devices = (name or next(iter(before.running), before.setting.nodes[0]),)
-        commands = Commands(
-            devices,
-            tuple(switch_commands(before.switches.get(name), after.switches.get(name))),
-            CommandKind.SWITCH,
+    for name, before, after in switch_changes(transition):
+        own = Instructions(
+            commands=tuple(_change(name, before, after)),
+            checks=tuple(_checks(name, before.switches.get(name), after.switches.get(name))),
+            undo=tuple(_change(name, after, before)),
         )
-        undo = Commands(
-            devices,
-            tuple(switch_commands(after.switches.get(name), before.switches.get(name))),
-            CommandKind.SWITCH,
-        )
-        found = found.then(Instructions(commands=(commands,), undo=(undo,)))
+        found = found.then(own)
     return found
 
 
 def save_commands(transitions: Sequence[Transition]) -> tuple[Commands, ...]:
-    """Return the commands that save the configuration of each switch that the steps change."""
-    names: dict[str, None] = {}
+    """Return the commands that save the configuration of each switch that the steps change.
+
+    Junos and RouterOS need none, because they save each change at once.
+    """
+    changed: dict[str, Switch | None] = {}
     for transition in transitions:
-        names.update(dict.fromkeys(transition.step.devices(Action.SWITCH)))
-    return (
-        (Commands(tuple(names), ("Save the running configuration.",), CommandKind.MANUAL),) if names else ()
-    )
+        for name, _, after in switch_changes(transition):
+            changed[name] = after.switches.get(name)
+    return tuple(block for name, switch in changed.items() if switch for block in _save(name, switch))
+
+
+def _save(name: str, switch: Switch) -> Iterator[Commands]:
+    is_tested = supports(switch)
+    platform = data.platform_for_profile(switch.configuration.platform.profile)
+    if platform is not None and platform.save:
+        yield Commands((name,), (platform.save,), CommandKind.SWITCH, is_tested=is_tested)
+    elif not is_tested:
+        yield _manual(name, "Save the running configuration.")
+
+
+def _manual(name: str, *sentences: str, notes: Sequence[str] = ()) -> Commands:
+    return Commands((name,), sentences, CommandKind.MANUAL, notes=tuple(notes))
+
+
+def _change(name: str, before: SiteState, after: SiteState) -> Iterator[Commands]:
+    old, new = before.switches.get(name), after.switches.get(name)
+    if new is None:
+        yield _manual(name, "Disconnect the switch.")
+        return
+    if old is None:
+        yield _manual(name, f"Load {new.configuration.ledger.source}, and connect the switch.")
+        return
+
+    chosen = choose_commands(name, before, after)
+    script, notes = chosen.script, list(_warnings(chosen, before))
+    if script.lines:
+        yield Commands((name,), script.lines, CommandKind.SWITCH, notes=(*script.notes, *notes))
+        notes = []
+    sentences = list(script.manual)
+    if chosen.withheld:
+        sentences = settings_to_change(old, new)
+        notes.insert(0, f"The commands are withheld, because {chosen.withheld}.")
+    if not (script.lines or sentences):
+        sentences = ["Enter no commands, because this step changes no line of the configuration."]
+    if sentences:
+        yield _manual(name, *sentences, notes=notes)
+    if chosen.needs_restart:
+        yield from _save(name, new)
+        note = "The new MTU takes effect only after a restart. Confirm the prompt, and wait for the switch."
+        yield Commands((name,), ("reload",), CommandKind.SWITCH, notes=(note,))
+
+
+def _warnings(chosen: SwitchCommands, state: SiteState) -> Iterator[str]:
+    if chosen.interruption.harm is not None:
+        yield f"These commands are not safe in this state: {chosen.interruption.harm}."
+    elif chosen.interruption.needs:
+        needs = Assessment(state).needs
+        titles = [needs[name].title if name in needs else name for name in chosen.interruption.needs]
+        yield f"This change interrupts {join_names(titles)} until it is complete."
+    if chosen.is_urgent:
+        yield "Paste all lines at once, because a link does not work until the last of them."
+
+
+def _checks(name: str, old: Switch | None, new: Switch | None) -> Iterator[Commands]:
+    if old is None or new is None:
+        state = "down" if new is None else "up"
+        yield _manual(name, f"Check on the neighbouring devices that the links to the switch are {state}.")
+        return
+    change = write_change(old, new)
+    # If commands are withheld for some ports, the lines that result from them are not known either.
+    is_known = supports(old, new) and not (change.withheld and (old.parts or new.parts))
+    checks = list_checks(old, new) if is_known else []
+    for check in checks:
+        notes = ["The lines must appear in this order."] if check.is_ordered else []
+        if "access-lists" in check.command:
+            notes.append(_ACCESS_LIST_NOTE)
+        if any("," in line and " vlan " in line for line in check.expected if line[0] != "/"):
+            notes.append(_VLAN_LIST_NOTE)
+        yield Commands(
+            (name,),
+            (check.command,),
+            CommandKind.SWITCH,
+            notes=tuple(notes),
+            expected=check.expected,
+            unexpected=check.unexpected,
+        )
+    if old.device.platform == "cisco-ios" and old.device.mtu != new.device.mtu:
+        size = new.device.max_packet_size()
+        yield _manual(name, f'Check that "show system mtu" prints {size} bytes as the current value.')
+    if not checks or change.commands.manual:
+        yield _manual(name, "Check that the running configuration has each setting that was changed by hand.")

@@ -2,15 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.site.devices import Port, vlan_subject
 from multicast_harness._internal.site.host_files import files_differ
 from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
+from multicast_harness._internal.workflows.emit.differences import settings_differ, supports
 from multicast_harness._internal.workflows.rollout.line_diff import changed_settings
 from multicast_harness._internal.workflows.rollout.needs.state import SiteState
+from multicast_harness._internal.workflows.rollout.ordering.switch_settings import (
+    ChangedLine,
+    changed_lines,
+    changed_ports,
+    settings_to_change,
+)
 
 
 def network_differs(state: SiteState, goal: SiteState, name: str) -> bool:
@@ -53,20 +58,11 @@ def switch_differs(state: SiteState, goal: SiteState, name: str) -> bool:
     own, target = state.switches.get(name), goal.switches.get(name)
     if own is None or target is None:
         return own is not target
-    if any(changed_ports(own, target)) or own.device.vlans != target.device.vlans:
-        return True
-    if own.configuration is target.configuration:
+    if own is target:
         return False
-    changes = changed_settings(own.configuration, target.configuration, frozenset(), frozenset())
-    return any(own.parts.keys().isdisjoint(change.setting.subjects) for change in changes)
-
-
-def changed_ports(own: Switch, target: Switch) -> Iterator[str]:
-    """Yield the names of the ports and LAGs whose resolved settings differ."""
-    if own is not target:
-        for name in dict.fromkeys((*own.ports, *target.ports)):
-            if own.port(name) != target.port(name):
-                yield name
+    if any(changed_ports(own, target)):
+        return True
+    return settings_differ(own, target) if supports(own, target) else bool(settings_to_change(own, target))
 
 
 def ports_for(state: SiteState, goal: SiteState, switch: str, host: str) -> frozenset[str]:
@@ -74,21 +70,52 @@ def ports_for(state: SiteState, goal: SiteState, switch: str, host: str) -> froz
     own, target = state.switches.get(switch), goal.switches.get(switch)
     if own is None or target is None:
         return frozenset()
-    names = _connected_ports(state, goal, switch, host) & set(changed_ports(own, target))
+    names: set[str] = set()
+    for name in _connected_ports(state, goal, switch, host).intersection(changed_ports(own, target)):
+        # A port that only inherits a global setting, such as the MTU, changes with the rest of the switch.
+        if _lines_of(own, target, name):
+            names |= _with_lags(own, target, name)
     used = frozenset[int]().union(*(member_vlans(target.group(name)) for name in names))
     return frozenset(names | {vlan_subject(vlan) for vlan in _new_vlans(own, target) & used})
 
 
 def additions(state: SiteState, goal: SiteState, switch: str) -> frozenset[str]:
-    """Return the new VLANs of a switch, and its ports that lead to no host and lose nothing."""
+    """Return the new VLANs of a switch, and its ports that lose nothing and have no step of their own."""
     own, target = state.switches.get(switch), goal.switches.get(switch)
     if own is None or target is None:
         return frozenset()
-    names = set(changed_ports(own, target)) - _connected_ports(state, goal, switch, "")
-    groups = {name: {own.group(name).name, target.group(name).name} for name in names}
-    reduced = [groups[name] for name in names if not _only_gains(own.port(name), target.port(name))]
-    kept = {name for name in names if all(groups[name].isdisjoint(each) for each in reduced)}
-    return frozenset(kept | set(map(vlan_subject, _new_vlans(own, target))))
+    new_vlans = _new_vlans(own, target)
+    host_ports = _connected_ports(state, goal, switch, "")
+    changed = set(changed_ports(own, target))
+    names: set[str] = set()
+    for name in changed:
+        group, lines = _with_lags(own, target, name), _lines_of(own, target, name)
+        if not all(_only_gains(own.port(port), target.port(port)) for port in group & changed):
+            continue
+        gains_new_vlan = not new_vlans.isdisjoint(
+            member_vlans(target.port(name)) - member_vlans(own.port(name))
+        )
+        # The port of a host is included only if it shares all its changed lines, such as a VLAN's list of
+        # ports, because one command then changes all these ports.
+        has_own_step = own.port(name).is_down or any(line.subjects <= group for line in lines)
+        if (lines or gains_new_vlan) and not (name in host_ports and has_own_step):
+            names |= group
+    return frozenset(names | set(map(vlan_subject, new_vlans)))
+
+
+def _with_lags(own: Switch, target: Switch, name: str) -> set[str]:
+    """Return a port with its LAGs in both states and their members, because each has lines for the others."""
+    names = {name}
+    for switch in (own, target):
+        group = switch.group(name)
+        names.update((group.name, *group.members))
+    return names
+
+
+def _lines_of(own: Switch, target: Switch, name: str) -> list[ChangedLine]:
+    """Return the changed lines that configure a port, its LAG or another member of its LAG."""
+    group = _with_lags(own, target, name)
+    return [line for line in changed_lines(own.source(name), target.source(name)) if line.subjects & group]
 
 
 def _new_vlans(own: Switch, target: Switch) -> set[int]:
