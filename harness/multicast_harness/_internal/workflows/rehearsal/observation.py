@@ -31,6 +31,7 @@ from multicast_harness._internal.workflows.rollout.ordering.safety import (
     predict_pause_harm,
 )
 from multicast_harness._internal.workflows.rollout.ordering.steps import Action
+from multicast_harness._internal.workflows.rollout.ordering.switch_commands import predict_interruption
 
 _Period = tuple[float, float]
 _RECOVERY_S = 2.0
@@ -72,7 +73,8 @@ def predict(slots: Sequence[Slot], assessments: Sequence[Assessment]) -> list[St
     outsiders = frozenset(assessments[0].state.running) - assessments[0].membership.quorate
     for slot, before, after in zip(slots, (assessments[0], *assessments), assessments, strict=False):
         transition = slot.transition
-        harm, cause = predict_harm(transition, before, after, outsiders) or Harm("", "")
+        by_commands = predict_interruption(transition)
+        harm, cause = predict_harm(transition, before, after, outsiders) or by_commands.harm or Harm("", "")
         if slot.is_final_restart and after.membership.is_whole:
             harm = cause = ""  # A small cluster has no quorum while one node restarts.
         during = Assessment(slot.phases[0].state).needs if slot.phases else {}
@@ -91,7 +93,7 @@ def predict(slots: Sequence[Slot], assessments: Sequence[Assessment]) -> list[St
             StepResult(
                 slot=slot,
                 needs=after.needs,
-                during=tuple(interrupted),
+                during=tuple(dict.fromkeys((*interrupted, *by_commands.needs))),
                 harm=harm and str(Harm(harm, cause)),
                 cause=cause,
                 remarks=transition.remarks,
@@ -183,6 +185,8 @@ class Observer:
             return replace(result, needs={**result.needs, QUORUM: predicted.needs[QUORUM]})
         # A lab changes all devices of a step at once, so it does not show the effect of a pause.
         if predicted.harm and predict_pause_harm(transition, self._outsiders):
+            return result
+        if predict_interruption(transition).harm:  # Nor does it show the states between a switch's commands.
             return result
         return result if _prediction_stands(predicted) else replace(result, harm="")
 
@@ -354,7 +358,9 @@ class Observer:
             for name in probed
             if self._failed_probe(name, slot.at_s) and not self._failed_probe(name, slot.check_s)
         ]
-        return (*(name for name in predicted.during if name not in probed and name != QUORUM), *failing)
+        unprobed = (name for name in predicted.during if name not in probed and name != QUORUM)
+        by_commands = (name for name in predict_interruption(slot.transition).needs if name != QUORUM)
+        return tuple(dict.fromkeys((*unprobed, *failing, *by_commands)))
 
 
 def _longest_s(periods: Mapping[str, Sequence[_Period]], nodes: Iterable[str]) -> float:
