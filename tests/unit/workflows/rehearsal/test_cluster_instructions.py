@@ -160,6 +160,22 @@ def test_check_of_a_quorum_option_reads_the_active_flags(tmp_path):
     assert results == [False, True]
 
 
+@pytest.mark.parametrize("text", ["$(touch ran)", "`touch ran`", 'x"; touch ran; "', "x'; touch ran; '"])
+def test_values_from_the_file_are_never_run(tmp_path, monkeypatch, text):
+    monkeypatch.chdir(tmp_path)
+    new = edited(Site(nodes=FOUR, quorum=QUORUM_DEVICE), ("name: test", f"name: {text}"))
+    parser = parser_with_fencing(tmp_path, "pacemaker", Site(nodes=FOUR), new)
+    copy, restart = map(
+        step_instructions, perform_all(parser, "apply corosync.conf", "restart corosync on n1")
+    )
+
+    functions = f"{tools()}; corosync-qdevice-net-certutil() {{ :; }}"
+    for block in (*copy.commands, *restart.checks):
+        succeeds([block], "n1", functions, tmp_path / "root")
+
+    assert not (tmp_path / "ran").exists()
+
+
 @pytest.mark.parametrize(
     ("fencing", "command"),
     [("proxmox", "pvecm qdevice setup 10.0.0.99"), ("pacemaker", "corosync-qdevice-net-certutil -Q")],
@@ -215,6 +231,19 @@ def test_shared_file_is_undone_in_reverse_order_with_rising_versions(tmp_path):
 
     assert seen == [(2, 5000), (3, None), (4, 5000), (5, None)]
     assert file.read_text() == old.files["corosync.conf"].replace("_version: 1", "_version: 5")
+
+
+def test_undo_of_a_restart_lends_corosync_its_removed_address(tmp_path):
+    old = edited(replace(PROXMOX, bridge_lines={"n1": " address 10.0.0.91/24"}), ("0.0.1\n", "0.0.91\n"))
+    parser = parser_for(tmp_path, old, replace(PROXMOX, version=2))
+
+    found = last_instructions(parser, "apply corosync.conf", "apply n1", "restart corosync on n1")
+
+    assert [line for _, line in commands(found.undo, ("ip ", "systemctl"))] == [
+        "ip address add 10.0.0.91/32 dev lo",
+        "systemctl restart corosync",
+        "ip address del 10.0.0.91/32 dev lo",
+    ]
 
 
 def test_keepalived_gets_its_file_and_a_reload(tmp_path):

@@ -94,6 +94,8 @@ def with_shared_copy(procedure: Procedure) -> Procedure:
 
     Otherwise, the next change that Proxmox VE makes to the shared file would restore the old settings.
     """
+    if not procedure.transitions:
+        return procedure
     state = procedure.transitions[-1].after
     if not (state.setting.is_proxmox and proxmox.has_newer_copies(state) and proxmox.can_write(state)):
         return procedure

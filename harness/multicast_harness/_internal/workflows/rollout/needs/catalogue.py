@@ -207,11 +207,9 @@ def _ceph(state: SiteState, nodes: Sequence[str]) -> Iterator[Need]:
         return
     need = Need(name="ceph-monitors", title="access to the Ceph monitors")
     clients = [node for node in nodes if node in users[PUBLIC]] or nodes
-    for address, ports in ceph.monitors:
-        for port in ports:
-            _add_server(state, need, clients, str(address), port)
-    for address, ports in state.unlisted_monitors:
-        if not state.owner_of(address):
+    listed = dict(ceph.monitors)
+    for address, ports in (dict(state.monitor_map) | listed).items():
+        if address not in listed and not state.owner_of(address):
             reason = (
                 f"no host has the address {address}, which Ceph's monitor map still contains; ceph.conf does "
                 "not move a monitor, so replace one monitor at a time while both networks work"
@@ -220,7 +218,7 @@ def _ceph(state: SiteState, nodes: Sequence[str]) -> Iterator[Need]:
             continue
         for port in ports:
             _add_server(state, need, clients, str(address), port)
-    if ceph.monitors or state.unlisted_monitors:
+    if ceph.monitors or state.monitor_map:
         yield need
     networks = {PUBLIC: ceph.public_networks, CLUSTER: ceph.cluster_networks}
     for kind, subnets in networks.items():

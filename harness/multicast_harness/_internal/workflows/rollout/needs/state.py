@@ -92,8 +92,8 @@ class SiteState:
     """The nodes that have joined the cluster at any time, and therefore have its keys."""
     service_files: Mapping[tuple[str, str], ServiceFile] = field(default_factory=dict)
     """The files of Ceph and keepalived, by their host and name. The host of ceph.conf is empty."""
-    unlisted_monitors: tuple[tuple[Address, tuple[int, ...]], ...] = ()
-    """The monitors that a step has removed from ceph.conf. They remain in Ceph's monitor map."""
+    monitor_map: tuple[tuple[Address, tuple[int, ...]], ...] = ()
+    """Ceph's original monitors, once a step has replaced ceph.conf. That file does not move them."""
     unfiltered: frozenset[str] = frozenset()
     """The nodes on which the firewall of Proxmox VE is stopped."""
     off: frozenset[str] = frozenset()

@@ -266,12 +266,10 @@ def _with_switch(state: SiteState, operation: Operation) -> SiteState:
 
 
 def _with_services(state: SiteState, source: SiteState) -> SiteState:
-    in_map = (*state.unlisted_monitors, *(state.ceph.monitors if state.ceph else ()))
-    listed = dict(source.ceph.monitors if source.ceph else ())
     return replace(
         state,
         ceph=source.ceph,
-        unlisted_monitors=tuple(monitor for monitor in in_map if monitor[0] not in listed),
+        monitor_map=state.monitor_map or (state.ceph.monitors if state.ceph else ()),
         shared_addresses=source.shared_addresses,
         service_files=source.service_files,
     )

@@ -108,6 +108,7 @@ def loaded_conditions(node: str, old: ClusterConfig | None, new: ClusterConfig) 
 
 
 def _has_key(key: str, value: str) -> str:
+    # ``ClusterConfig.settings`` holds only known keys, and only values that need no quoting for the shell.
     return f'corosync-cmapctl | grep -qx "{key} (.*) = {value}"'
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.scenario.cluster_config.editing import (
     file_text,
     key_file,
@@ -22,7 +23,12 @@ from multicast_harness._internal.workflows.rehearsal.instructions.cluster.checks
 )
 from multicast_harness._internal.workflows.rehearsal.instructions.files import FileChange, quote
 from multicast_harness._internal.workflows.rehearsal.instructions.model import Commands, Instructions
-from multicast_harness._internal.workflows.rollout.needs.state import SiteState, cluster_nodes, is_same_config
+from multicast_harness._internal.workflows.rollout.needs.state import (
+    SiteState,
+    cluster_nodes,
+    is_same_config,
+    link_addresses,
+)
 from multicast_harness._internal.workflows.rollout.ordering import proxmox
 from multicast_harness._internal.workflows.rollout.ordering.reloading import reload_rejection
 from multicast_harness._internal.workflows.rollout.ordering.steps import Action, Transition
@@ -166,6 +172,11 @@ def with_earlier_files(
     state = transition.after
     first, last = [], []
     for node, config in wanted.items():
+        for address in _missing_addresses(state, node, config):
+            words = f"{address}/{address.max_prefixlen} dev lo"
+            note = f"Corosync must bind to {address}, which the node no longer has."
+            first.append(Commands((node,), (f"ip address add {words}",), notes=(note,)))
+            last.append(Commands((node,), (f"ip address del {words}",)))
         file = state.files[node]
         if is_same_config(config, file):
             continue
@@ -181,6 +192,16 @@ def with_earlier_files(
         note = f"Puts back the {file.file_name} that the node had before the step."
         last.append(Commands((node,), tuple(files.undo_lines([change])), notes=(note,)))
     return [*first, *blocks, *last]
+
+
+def _missing_addresses(state: SiteState, node: str, config: ClusterConfig) -> list[Address]:
+    """Return a node's link addresses that an earlier step has removed while corosync was using them."""
+    host = state.hosts[node]
+    if host.configuration is None or host.has_unknown_address:
+        return []
+    return [
+        address for address in link_addresses(config, node).values() if address and not host.find(address)
+    ]
 
 
 def reload_instructions(transition: Transition) -> Instructions:

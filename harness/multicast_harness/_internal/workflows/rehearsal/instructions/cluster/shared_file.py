@@ -20,6 +20,7 @@ from multicast_harness._internal.workflows.rehearsal.instructions.files import F
 from multicast_harness._internal.workflows.rehearsal.instructions.model import Commands, Instructions
 from multicast_harness._internal.workflows.rollout.needs.state import SiteState, cluster_nodes, is_same_config
 from multicast_harness._internal.workflows.rollout.ordering import proxmox
+from multicast_harness._internal.workflows.rollout.ordering.reloading import reloaded
 from multicast_harness._internal.workflows.rollout.ordering.steps import Transition
 
 
@@ -84,7 +85,7 @@ def _undo_blocks(transition: Transition) -> list[Commands]:
         is_left_behind = after.files[node] is not new and is_same_config(before.files[node], old)
         if old.version and is_left_behind:
             blocks.append(local_files.revert_block(node, local_files.local_path(old), old, restored))
-    configs = {node: with_version(config, restored.version) for node, config in before.running.items()}
+    configs = {node: reloaded(config, restored) for node, config in after.running.items()}
     blocks += local_files.loaded_blocks(after, before, configs)
     return [*blocks, *_device_blocks(after, before, edits), *health_blocks(before)]
 
