@@ -12,6 +12,7 @@ from multicast_harness._internal.api.importing import import_configurations
 from multicast_harness._internal.api.rehearsing import rehearse
 from multicast_harness._internal.api.scenarios import load_scenario, predict, run_scenario, scenario_from_data
 from multicast_harness._internal.api.searching import replay_faults, search_faults
+from multicast_harness._internal.api.writing import write_fix
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.common.base import Backend
 from multicast_harness._internal.engine.common.programs import ProgramStartError
@@ -32,9 +33,11 @@ from multicast_harness._internal.plan.build import build, build_all
 from multicast_harness._internal.plan.live_steps import StepError
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.loader import LoadedVariant, load
+from multicast_harness._internal.site.changes import SiteChange
 from multicast_harness._internal.workflows.audit.model import AuditResult
 from multicast_harness._internal.workflows.case.run import Case
 from multicast_harness._internal.workflows.fix.result import FixResult
+from multicast_harness._internal.workflows.planned.folder import UnwritableFixError, WrittenFix
 from multicast_harness._internal.workflows.rehearsal.runbook import Rehearsal
 from multicast_harness._internal.workflows.rollout.report import ChangeReport
 from multicast_harness._internal.workflows.search.loop import Budget
@@ -76,8 +79,11 @@ __all__ = [
     "ScenarioError",
     "SearchFailure",
     "SearchResult",
+    "SiteChange",
     "StepError",
+    "UnwritableFixError",
     "Wiring",
+    "WrittenFix",
     "audit",
     "build",
     "build_all",
@@ -99,4 +105,5 @@ __all__ = [
     "search_faults",
     "to_networkx",
     "verify_fix",
+    "write_fix",
 ]

@@ -10,6 +10,7 @@ from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.plan.types.fencing import FencingKind
 from multicast_harness._internal.workflows.audit import run
 from multicast_harness._internal.workflows.audit.model import AuditResult
+from multicast_harness._internal.workflows.planned.origin import apply_to_origin
 
 
 def audit(
@@ -34,8 +35,9 @@ def audit(
         raise ArgumentError(
             "fencing", f"unknown fencing policy {fencing!r}; use one of {', '.join(policies)}"
         )
+    variant = variant_of(scenario)
     result = run.audit(
-        variant_of(scenario),
+        variant,
         cluster=cluster,
         fencing=fencing,
         max_pause_s=max_pause_s,
@@ -43,4 +45,9 @@ def audit(
         batch=executor,
         on_progress=on_progress,
     )
+    changes = apply_to_origin([finding.remedy.change for finding in result.findings], variant.file)
+    findings = []
+    for finding, change in zip(result.findings, changes, strict=True):
+        findings.append(replace(finding, remedy=replace(finding.remedy, change=change)))
+    result = replace(result, findings=tuple(findings))
     return replace(result, doubts=result.doubts + result.assumptions, assumptions=()) if strict else result

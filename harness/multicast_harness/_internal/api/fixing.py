@@ -106,12 +106,14 @@ def find_fix(
     if best.unchecked:
         reason = f"the effect of the fix on the other VLANs could not be evaluated: {best.unchecked}"
         assumptions += (AssumptionCode.NOT_SIMULATED.assumption(file=str(plan.file), reason=reason),)
-    instructions = tuple(commands.instructions_for(best))
+    change = commands.change_for(best)
+    instructions = tuple(commands.instructions_for(best, change))
     return replace(
         unchanged,
         assumptions=assumptions,
         found=found,
         instructions=instructions,
+        change=change,
         sensitivities=(sensitivity, after),
     )
 

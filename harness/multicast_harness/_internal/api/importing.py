@@ -24,6 +24,7 @@ from multicast_harness._internal.ingest.file_parser import FileStatus
 from multicast_harness._internal.ingest.load import Site, load_site
 from multicast_harness._internal.scenario.loader import LoadedVariant, examine
 from multicast_harness._internal.scenario.source import closest
+from multicast_harness._internal.workflows.planned.origin import with_origin
 from multicast_harness._internal.workflows.valid_draft import (
     ValidDraft,
     draft_site,
@@ -77,7 +78,7 @@ def imported_text(
             f"{names}: configuration format not recognised; use mcast import --platform to specify it"
         )
     valid = valid_network(site, vlan, folder)
-    return scenario_text(valid.draft, (), max_speed=valid.speed)
+    return with_origin(scenario_text(valid.draft, (), max_speed=valid.speed), site.checksums, folder)
 
 
 def read_inputs(files: tuple[str, ...], platform: str, profile: Iterable[str] = ()) -> Site:

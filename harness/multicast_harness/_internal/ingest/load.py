@@ -6,17 +6,21 @@ files. The input may be incomplete, and each part of the site is parsed when it 
 
 from __future__ import annotations
 
+import hashlib
 import os
 import re
 import shlex
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
+from pathlib import Path
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import BridgeVlans, Interface
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import CorosyncVersion
 from multicast_harness._internal.diagnostics.diagnosis.facts import Fact
+from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import stopped_hosts
 from multicast_harness._internal.ingest.bundles import (
     STDIN,
     InputFileError,
@@ -47,7 +51,7 @@ from multicast_harness._internal.ingest.draft.hosts.uplinks import is_host
 from multicast_harness._internal.ingest.draft.measured_profiles import MeasuredSwitch
 from multicast_harness._internal.ingest.draft.nodes import known_nodes
 from multicast_harness._internal.ingest.draft.progress import named_switches
-from multicast_harness._internal.ingest.file_parser import FileParser, FileStatus, InputFile
+from multicast_harness._internal.ingest.file_parser import FileParser, FileStatus, InputFile, digest_of
 from multicast_harness._internal.ingest.host_inputs import Selection, select_members
 from multicast_harness._internal.ingest.material import Material, parse_members
 from multicast_harness._internal.ingest.observed_state import observed_faults
@@ -259,6 +263,13 @@ class Site:
         return {fact.major for fact in facts if isinstance(fact, CorosyncVersion)}
 
     @cached_property
+    def stopped_hosts(self) -> tuple[str, ...]:
+        """The hosts whose archives show that corosync is not running."""
+        if not self.inputs.snapshots:
+            return ()
+        return tuple(filter(None, stopped_hosts(FactIndex(self._state.facts))))
+
+    @cached_property
     def ceph(self) -> CephConfig | None:
         """The networks and monitors of Ceph, if the input has a ceph.conf."""
         return choose_ceph(self.inputs, self.host_addresses)
@@ -331,6 +342,21 @@ class Site:
             if other != source and (source in listed or other in listed):
                 reason = f"{other} has the same host name; the two files are assumed to be different switches"
                 yield AssumptionCode.HOST_IDENTITY.assumption(file=source, reason=reason)
+
+    @property
+    def checksums(self) -> dict[str, str]:
+        """A short checksum of the files in each argument, except for logs. Standard input has none."""
+        if STDIN in self.arguments:
+            return {}
+        checksums = {}
+        for argument in self.arguments:
+            root, digests = Path(argument).as_posix(), []
+            for member in (*self.inputs.members, *self.inputs.unparsed):
+                is_inside = root in {".", member.name} or member.name.startswith((f"{root}/", f"{root}["))
+                if is_inside and member.kind not in {MemberKind.LOG, MemberKind.CAPTURE}:
+                    digests.append(digest_of(member))
+            checksums[argument] = hashlib.sha256(b"".join(sorted(digests))).hexdigest()[:8]
+        return checksums
 
     @property
     def notes(self) -> list[str]:

@@ -6,7 +6,7 @@ or on an arbitrary common scale if the logs contain no year or time zone.
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import TYPE_CHECKING
 
@@ -14,6 +14,7 @@ from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.reporting.summary import Summary
 from multicast_harness._internal.reporting.timeline.spans import MembershipSpan
+from multicast_harness._internal.site.changes import SiteChange
 
 if TYPE_CHECKING:
     from multicast_harness._internal.plan.types.model import Plan
@@ -194,6 +195,7 @@ class CaseFix:
     notes: tuple[str, ...] = ()
     remaining: tuple[str, ...] = ()
     tested_in: str = "model"
+    change: SiteChange = field(default_factory=SiteChange)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -232,5 +234,7 @@ class CaseReport:
     plan: Plan | None = None
     replica: ReplicaReport | None = None
     """None unless the input has the state of whole hosts and a current fault that the model did not fix."""
+    is_fix_requested: bool = False
+    """Whether the user has asked for the files of the fix, so that the report need not mention the option."""
     utc_offset_s: int = 0
     """The UTC offset that is used to format event times."""

@@ -12,8 +12,10 @@ from pathlib import PurePosixPath
 
 from multicast_harness._internal.secrets.keywords import (
     HIDDEN,
+    HIDDEN_IN_XML,
     hide_from,
 )
+from multicast_harness._internal.secrets.outputs import redact_rules
 from multicast_harness._internal.secrets.settings import redact_settings
 
 _STATEMENT = re.compile(r"^(?:.*\\\r?\n)*+.*", re.MULTILINE)
@@ -66,6 +68,15 @@ _PROGRAM_CALL = re.compile(
     r"(?=[\w./+-]{0,200}(?:/(?:s?bin|libexec)/|\.(?:sh|py|pl)\b))[\w./+-]++(?=[ \t]+\S)"
 )
 """Matches the path of a program that does not configure the network, if arguments follow."""
+_RULE_COMMENT = re.compile(r"""(?:"(?:[^"\\]|\\.)*+"|[^"#])*+#+""")
+"""Matches a line up to the start of its comment."""
+_INTERPRETER = re.compile(r"#! ?/[\w/]+ -f")
+_XML_FREE_TEXT = re.compile(
+    r"""(?P<start><!--|<(?:short|description|rule [^<>]*chain=[^<>]*|passthrough[^<>]*)>|\bprefix=["'])"""
+    r"""(?P<text>(?<=<!--).*?(?=-->|\Z)|(?<=>)[^<]*+|(?<=")[^"]*+|(?<=')[^']*+)""",
+    re.DOTALL,
+)
+"""Matches a comment, a description, the arguments of a direct rule, or a log prefix."""
 _CEPH_VALUE = r"""[\w\s.,:/"'\[\]\\-]*"""
 _CEPH_LINE = re.compile(
     r"\s*\[[\w.-]+\]|\s*(?:(?:public|cluster)[ _-](?:network|addrv?)|mon[ _-](?:host|addr)|ms[ _-][\w -]+?)"
@@ -158,6 +169,37 @@ _SETTINGS_FILES = (
 )
 
 
+_RULE_FILES = (
+    "/etc/iptables/rules.v4",
+    "/etc/iptables/rules.v6",
+    "/etc/sysconfig/iptables",
+    "/etc/sysconfig/ip6tables",
+    "/etc/nftables.conf",
+    "/etc/sysconfig/nftables.conf",
+)
+_FIREWALLD_FILES = ("zones/*", "services/*", "ipsets/*", "policies/*", "direct")
+
+
+def _redact_rule_file(text: str) -> str:
+    """Hide the comments, payload patterns and log prefixes in a file of iptables or nftables rules."""
+    lines = []
+    for line in redact_rules(text).split("\n"):
+        comment = _RULE_COMMENT.match(line)
+        is_interpreter = not lines and _INTERPRETER.fullmatch(line)
+        lines.append(hide_from(line, comment.end()) if comment and not is_interpreter else line)
+    return "\n".join(lines)
+
+
+def _redact_firewalld_file(text: str) -> str:
+    """Hide the descriptions, comments and log prefixes in an XML file of firewalld."""
+
+    def hide(match: re.Match[str]) -> str:
+        lines = (HIDDEN_IN_XML if line.strip() else line for line in match["text"].split("\n"))
+        return match["start"] + "\n".join(lines)
+
+    return _XML_FREE_TEXT.sub(hide, text)
+
+
 def _redact_ceph(text: str) -> str:
     """Keep the section titles and the network settings of a ceph.conf, and blank all other lines."""
     lines, is_continued = [], False
@@ -179,6 +221,9 @@ FILE_FORMATS: dict[str, Callable[[str], str]] = {
     "/etc/keepalived/conf.d/*.conf": _redact_keepalived,
     "/etc/hosts": _redact_hosts,
     "/etc/ceph/ceph.conf": _redact_ceph,
+    **dict.fromkeys(_RULE_FILES, _redact_rule_file),
+    "/etc/firewalld/firewalld.conf": redact_settings,
+    **{f"/etc/firewalld/{name}.xml": _redact_firewalld_file for name in _FIREWALLD_FILES},
 }
 """The filter for each path pattern. ``mcast collect`` reads these files."""
 _SCENARIO_FORMATS: dict[str, Callable[[str], str]] = {

@@ -12,6 +12,7 @@ from multicast_harness._internal.plan.types.model import Plan, PlanSwitch
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.profiles import DataPlane
+from multicast_harness._internal.site.changes import ManualEdit, SiteChange
 from multicast_harness._internal.workflows.emit.hosts import commands_between
 from multicast_harness._internal.workflows.emit.model import Kind
 from multicast_harness._internal.workflows.emit.network import DeviceCommands
@@ -24,9 +25,11 @@ from multicast_harness._internal.workflows.emit.rollout import (
     igmpv3_commands,
     short_response_commands,
 )
+from multicast_harness._internal.workflows.emit.site_change import site_change, with_tested_commands
 from multicast_harness._internal.workflows.emit.text import format_commands
 from multicast_harness._internal.workflows.fix.candidates import CandidateChange, Change
 from multicast_harness._internal.workflows.fix.search import Fix, SearchResult, apply_changes, is_healthy
+from multicast_harness._internal.workflows.planned.origin import apply_to_origin
 from multicast_harness._internal.workflows.rollout.formatting import (
     describe_loss,
     format_forecast,
@@ -72,8 +75,15 @@ class FixCommands:
         ranked = sorted(head, key=lambda fix: (fix.risk, not self._is_verified(fix)))
         return replace(found, fixes=(*ranked, *rest))
 
-    def instructions_for(self, fix: Fix) -> Iterator[str]:
-        """Yield the instructions for applying a fix.
+    def change_for(self, fix: Fix) -> SiteChange:
+        """Return the edits of a fix, applied to the files from which the scenario was imported."""
+        change = site_change(self._parts(fix))
+        if not change.edits:
+            change = SiteChange(edits=tuple(ManualEdit(device="", text=move.text) for move in fix.moves))
+        return apply_to_origin([change], self.variant.file)[0]
+
+    def instructions_for(self, fix: Fix, change: SiteChange | None = None) -> Iterator[str]:
+        """Yield the instructions for applying a fix. ``change`` holds the result of testing its commands.
 
         The instructions consist of the commands, the precautions to take first, and the packet loss to expect
         while the fix is applied.
@@ -94,7 +104,7 @@ class FixCommands:
             if not _has_bridges(fix.plan):
                 newer = Precaution.VERSION_3 in prepared
                 yield from format_precautions(parts, self.plan, fix.plan, version_3_heals=newer)
-            yield from format_commands(parts)
+            yield from format_commands(with_tested_commands(part, change or SiteChange()) for part in parts)
             yield ""
         if not _is_unicast_cluster(self.plan):
             yield from format_forecast(forecast(self.variant, self.by))

@@ -174,6 +174,7 @@ def format_data(report: Report) -> dict[str, Any]:
                 "remedy": finding.remedy.text,
                 "remedy_simulated": finding.remedy.is_simulated,
                 "remedy_remaining": [failure.name for failure in finding.remedy.remaining],
+                "remedy_change": finding.remedy.change.as_data(),
                 "command": command,
             }
             for rank, (finding, command) in enumerate(report.rows, 1)

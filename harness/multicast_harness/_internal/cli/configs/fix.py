@@ -7,6 +7,7 @@ import sys
 import time
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
+from pathlib import Path
 
 import click
 
@@ -23,6 +24,12 @@ from multicast_harness._internal.cli.shared.prediction_options import Prediction
 from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.cli.shared.results import most_severe
 from multicast_harness._internal.cli.shared.selection import check_backend, variants
+from multicast_harness._internal.cli.shared.write_fix_option import (
+    check_fix_folder,
+    print_next_step,
+    write_fix_folder,
+    write_fix_option,
+)
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.engine.runner.sensitivity import alternatives_limit
 from multicast_harness._internal.errors import ExitCode
@@ -62,13 +69,14 @@ verified if, under the same expectations, the first run fails and the second pas
 Examples:
   mcast fix customer.scenario.yaml
   mcast fix sw1.cfg sw2.cfg pve1.interfaces corosync.conf
+  mcast fix running/ --write-fix planned
   mcast fix scenarios/two-switches/cisco-catalyst.scenario.yaml::as-shipped --as one-querier
   mcast fix customer.scenario.yaml --backend virtual      verify on a host that does not allow namespaces
 
 The exit code is 0 if a fix was found or none is needed, and 1 if no set of these changes fixes the network.
 Each conclusion lists the assumptions that it depends on. With --strict, any such assumption changes exit code
 0 to 7. The exit code is always 7 if the input shows a fault but the network works in the model, or if the
-lab refutes the fix.
+lab refutes the fix. It is 5 if --write-fix is given but no fix can be written.
 """
 
 
@@ -98,6 +106,7 @@ lab refutes the fix.
     help="Use this platform's command syntax for switches whose profile has no platform.",
 )
 @click.option("--json", "wants_json", is_flag=True, help="Print a JSON object, or a list of objects.")
+@write_fix_option
 @strict_option
 @all_assumptions_option
 @profile_option
@@ -117,6 +126,7 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     vlan: int | None = None,
     alternatives: int | None = None,
     profile: tuple[str, ...] = (),
+    fix_folder: Path | None = None,
 ) -> ExitCode:
     """Search for fixes, verify the best fix in a lab, and print the result."""
     if backend is not None:
@@ -124,6 +134,10 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     chosen = variants(
         (click.get_current_context().with_resource(scenario_argument(files, vlan, profile)),), ()
     )
+    if fix_folder is not None:
+        if len(chosen) != 1:
+            raise click.UsageError("--write-fix needs a single variant; select it with FILE::VARIANT")
+        check_fix_folder(fix_folder, map(Path, files))
     expect = variants((f"{chosen[0].file}::{other}",), ())[0] if other and chosen else None
     output = _Output(is_silent=wants_json, all_assumptions=all_assumptions)
     limit = alternatives_limit(alternatives, strict=strict)
@@ -139,11 +153,21 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
             remark = ", so the fix is not verified" if is_open else ""
             output.conclusion(f"in a lab: {proof}{remark}", proof.assumptions)
             result = replace(result, proof=proof)
+        if fix_folder is None and result.change is not None and result.change.inputs:
+            output.sentences((f"next: {result.change.describe()}",))
         results.append(result)
+    documents = [result.as_data() for result in results]
+    code = most_severe(result.exit_code(strict=strict) for result in results)
+    if fix_folder is not None:
+        written = write_fix_folder(results[0].change, fix_folder)
+        documents[0]["written_fix"] = None if written is None else written.as_data()
+        if written is None:
+            code = ExitCode.NOTHING
+        elif not wants_json:
+            print_next_step(written)
     if wants_json:
-        documents = [result.as_data() for result in results]
         click.echo(json.dumps(documents[0] if len(documents) == 1 else documents, indent=2))
-    return most_severe(result.exit_code(strict=strict) for result in results)
+    return code
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

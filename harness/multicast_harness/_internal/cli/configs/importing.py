@@ -44,6 +44,7 @@ from multicast_harness._internal.scenario import source
 from multicast_harness._internal.scenario.loader import SUFFIX
 from multicast_harness._internal.scenario.source.decoding import decode
 from multicast_harness._internal.site.names import source_device
+from multicast_harness._internal.workflows.planned.origin import with_origin, without_origin
 from multicast_harness._internal.workflows.valid_draft import validate_text
 
 _JSON = Kind(name="JSON file from mcast import", starts=(b"[",), mark='"platform"', suffixes=(".json",))
@@ -222,9 +223,11 @@ def _write(found: Site, output: Path | None, vlan: int | None) -> None:
         return
     text = scenario_text(valid.draft, counts, max_speed=valid.speed)
     if before:
-        text, notes, status = _reimport(found, valid.draft, before, output)
+        text, notes, status = _reimport(found, valid.draft, without_origin(before), output)
     else:
         text, notes, status = _recorded(text, valid.draft, found.devices), [], "written"
+    if not is_stream(output):
+        text = with_origin(text, found.checksums, output.parent)
     write_output(output, mark + text.encode(_BYTE_ORDER_MARKS.get(mark, "utf-8")), option="-o")
     if assumptions := list(summarize(_assumptions_in(text))):
         notes += [f"assumptions (listed at the end of {output}):", *(f"  {line}" for line in assumptions)]

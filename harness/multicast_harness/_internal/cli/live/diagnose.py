@@ -5,6 +5,7 @@ from __future__ import annotations
 import gc
 import json
 import sys
+from dataclasses import replace
 from pathlib import Path
 
 import click
@@ -14,6 +15,12 @@ from multicast_harness._internal.cli.live.read import file_lines, painter, repor
 from multicast_harness._internal.cli.shared.assumption_options import profile_option
 from multicast_harness._internal.cli.shared.flow_option import flow_option
 from multicast_harness._internal.cli.shared.progress import ProgressLine
+from multicast_harness._internal.cli.shared.write_fix_option import (
+    check_fix_folder,
+    print_next_step,
+    write_fix_folder,
+    write_fix_option,
+)
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.output import check_output, is_same_file, write_output
 from multicast_harness._internal.reporting.html import target
@@ -35,13 +42,14 @@ A BUNDLE is an archive of mcast collect, a sosreport, a pvereport, a folder, a t
 capture, or any file that mcast read accepts. Use "-" to read standard input.
 
 The exit code is 0 if no fault was found, 1 if a cause matches, and 4 if nothing was recognised. It is 7
-(unverified) if no cause matches but some input is unexplained or unreadable. If --scenario is given but no
-scenario can be written, the exit code is 5.
+(unverified) if no cause matches but some input is unexplained or unreadable. If --scenario or --write-fix is
+given but its output cannot be written, the exit code is 5.
 
 \b
 Examples:
   mcast diagnose mcast-*.tar.gz switches/
   mcast diagnose mcast-*.tar.gz switches/ --html case.html
+  mcast diagnose mcast-*.tar.gz switches/ --write-fix planned
   mcast diagnose site.zip --scenario tests/site.scenario.yaml
   mcast diagnose site.zip --json | jq -r '.causes[0].key'
 """
@@ -59,6 +67,7 @@ _FILE = click.Path(path_type=Path)
     metavar="FILE",
     help="Write a scenario with the fault and the fix as variants, for a verified fix or a hypothesis.",
 )
+@write_fix_option
 @click.option(
     "--within",
     "within_s",
@@ -91,10 +100,13 @@ def command(  # noqa: PLR0913  one parameter per option
     no_lab: bool = False,
     lab_within_s: float | None = None,
     profile: tuple[str, ...] = (),
+    fix_folder: Path | None = None,
 ) -> ExitCode:
     """Diagnose the inputs, print the diagnosis, and write the requested files."""
     inputs = [Path(name) for name in files]
     _check_outputs(page, scenario, inputs)
+    if fix_folder is not None:
+        check_fix_folder(fix_folder, inputs)
     gc.enable()  # parsing and simulation need the garbage collector
     progress = ProgressLine(sys.stderr, 1)
     try:
@@ -113,12 +125,16 @@ def command(  # noqa: PLR0913  one parameter per option
         raise
     finally:
         progress.clear()
-    _print(case, wants_json=wants_json, wants_all=wants_all)
+    is_missing = False
+    if fix_folder is None:
+        _print(case, wants_json=wants_json, wants_all=wants_all)
+    else:
+        is_missing = not _print_and_write_fix(case, fix_folder, wants_json=wants_json, wants_all=wants_all)
     report_unrecognised(case.exit_code)
     if page is not None and case.exit_code is not ExitCode.BAD_INPUT:
         target.write(case.as_html(), page, inputs=inputs, option="--html")
         click.echo(f"wrote {page}", err=True)
-    is_missing = scenario is not None and not _write_scenario(case, scenario, inputs)
+    is_missing |= scenario is not None and not _write_scenario(case, scenario, inputs)
     return ExitCode.NOTHING if is_missing and case.exit_code is not ExitCode.BAD_INPUT else case.exit_code
 
 
@@ -129,6 +145,23 @@ def _print(case: Case, *, wants_json: bool, wants_all: bool) -> None:
     click.echo("\n".join(case_lines(case.report, painter(), wants_all=wants_all)))
     if wants_all:
         click.echo("\n".join(("", *file_lines(case.reading, wants_all=True))))
+
+
+def _print_and_write_fix(case: Case, folder: Path, *, wants_json: bool, wants_all: bool) -> bool:
+    """Print the diagnosis, even if the fix cannot be written. Return whether the fix was written."""
+    if not wants_json:
+        requested = replace(case, report=replace(case.report, is_fix_requested=True))
+        _print(requested, wants_json=False, wants_all=wants_all)
+    written = None
+    try:
+        written = write_fix_folder(case.change, folder)
+    finally:
+        if wants_json:
+            data = case.as_data() | {"written_fix": None if written is None else written.as_data()}
+            click.echo(json.dumps(data, indent=2))
+    if written is not None and not wants_json:
+        print_next_step(written)
+    return written is not None
 
 
 def _check_outputs(page: Path | None, scenario: Path | None, inputs: list[Path]) -> None:

@@ -77,6 +77,10 @@ class Member:
         data = text.encode(errors="replace")
         return replace(self, opener=from_bytes(data), size=len(data))
 
+    def at_path(self, path: str) -> Member:
+        """Return a copy that stands for a configuration file of the same host."""
+        return replace(self, kind=MemberKind.CONFIGURATION, path=path, command=f"cat {path}", item=path)
+
     @contextmanager
     def open(self) -> Iterator[BinaryIO]:
         """Open the decompressed content. Raises InputFileError if it cannot be read."""

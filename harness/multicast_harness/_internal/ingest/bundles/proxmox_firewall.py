@@ -20,7 +20,10 @@ from multicast_harness._internal.ingest.configs.linux.proxmox_files import (
 )
 from multicast_harness._internal.secrets import redact
 
-_FILE = re.compile(r"/etc/pve/.*\.fw")
+_FILE = re.compile(
+    r"/etc/(?:pve/.*\.fw|firewalld/.+|iptables/rules\.v[46]|sysconfig/ip6?tables|(?:sysconfig/)?nftables\.conf)"
+)
+"""Matches the files from which any firewall is loaded. The listed rules take precedence over them."""
 _COMPILED = re.compile(r":PVEFW-INPUT |table inet proxmox-firewall ")
 _NOT_LOADED = "the firewall is enabled, but its rules are not loaded on this node, so they are not evaluated"
 

@@ -167,6 +167,8 @@ def _fix(report: CaseReport, wants_all: bool) -> Iterator[str]:
         yield from wrap("  not covered: ", fault)
     for note in fix.notes:
         yield from wrap("  note: ", note)
+    if fix.steps and not report.is_fix_requested:
+        yield from wrap("  next: ", fix.change.describe())
 
 
 def _step(step: FixStep, text: str) -> Iterator[str]:

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import IntEnum, StrEnum
 
 from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.scenario.source import Data
+from multicast_harness._internal.site.changes import SiteChange
 
 StepData = dict[str, Data]
 """A timeline step in the syntax of a scenario file, without its time."""
@@ -174,12 +175,13 @@ class Remedy:
     """A recommended change.
 
     ``is_simulated`` is true if the change is a verified fix for the finding's first failure. ``remaining``
-    then lists the finding's other failures for which the change is not verified.
+    then lists the finding's other failures for which the change is not verified. ``change`` holds its edits.
     """
 
     text: str
     is_simulated: bool = False
     remaining: tuple[Failure, ...] = ()
+    change: SiteChange = field(default_factory=SiteChange)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -14,11 +14,14 @@ from multicast_harness._internal.plan.types.model import PeerKind
 from multicast_harness._internal.scenario.sections.bonds import Bond, BondMode, LacpRate
 from multicast_harness._internal.scenario.sections.network import Nic
 from multicast_harness._internal.scenario.source import Data, to_data
+from multicast_harness._internal.site.changes import ManualEdit, SiteChange
 from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.workflows.audit.failures import Inventory
 from multicast_harness._internal.workflows.audit.model import FailureKind, Impact, Trial
 from multicast_harness._internal.workflows.audit.returns import blocking_ports
 from multicast_harness._internal.workflows.audit.site import AuditedNetwork
+from multicast_harness._internal.workflows.emit.hosts import commands_between
+from multicast_harness._internal.workflows.emit.site_change import site_change
 from multicast_harness._internal.workflows.trial import Edit, duration
 
 _HOSTS = frozenset({FailureKind.NODE, FailureKind.QUORUM_DEVICE})
@@ -327,6 +330,25 @@ class Adviser:
     def _device_names(self) -> set[str]:
         plan = self._site.plan
         return {*(host.name for host in plan.hosts), *(switch.chassis for switch in plan.switches)}
+
+
+def remedy_change(text: str, site: AuditedNetwork, repaired: AuditedNetwork | None) -> SiteChange:
+    """Return the edits of a remedy. It is a manual instruction unless it only changes known settings."""
+    manual = SiteChange(edits=(ManualEdit(device="", text=text.removesuffix(".")),))
+    if repaired is None:
+        return manual
+    before, after = site.variant.scenario, repaired.variant.scenario
+    # Commands cannot add a device, and no template exists for most settings of a bond or its switch ports.
+    for section in ("switches", "bridges", "nodes"):
+        old, new = getattr(before.network, section), getattr(after.network, section)
+        if old.keys() != new.keys() or any(old[name].bond != new[name].bond for name in old):
+            return manual
+    if before.network.nodes != after.network.nodes:
+        return manual
+    change = site_change(
+        commands_between(before, after, "", (site.plan, repaired.plan), site.variant.profiles)
+    )
+    return change if change.edits else manual
 
 
 def _names(entry: str, number: int | None) -> list[str]:

@@ -18,7 +18,7 @@ from multicast_harness._internal.workflows.audit import coverage, reproduction
 from multicast_harness._internal.workflows.audit.failures import Inventory, pairs_of
 from multicast_harness._internal.workflows.audit.impact import Observation, describe, observe
 from multicast_harness._internal.workflows.audit.model import AuditResult, Failure, Finding, Remedy, Trial
-from multicast_harness._internal.workflows.audit.remedies import Adviser, Candidate
+from multicast_harness._internal.workflows.audit.remedies import Adviser, Candidate, remedy_change
 from multicast_harness._internal.workflows.audit.returns import blocking_ports, returns_of
 from multicast_harness._internal.workflows.audit.site import AuditedNetwork, read_site
 from multicast_harness._internal.workflows.fix.verification import Verification, verify
@@ -207,10 +207,11 @@ class _Audit:
         text = (remedy or group.candidates[-1]).text
         repaired = None if remedy is None else self._site.revised(remedy.edits)
         remaining = tuple(trial.failure for trial in group.trials if remedy and trial not in group.fixed)
+        change = remedy_change(text, self._site, repaired)
         return Finding(
             trials=tuple(group.trials),
             effect=describe(worst.impact),
-            remedy=Remedy(text=text, is_simulated=remedy is not None, remaining=remaining),
+            remedy=Remedy(text=text, is_simulated=remedy is not None, remaining=remaining, change=change),
             scenario=reproduction.scenario_text(self._site, worst, self._max_pause_s, text, repaired),
         )
 

@@ -8,6 +8,7 @@ from dataclasses import replace
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause
 from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
 from multicast_harness._internal.reporting.case import CaseFix, FixStep, ReproductionStatus
+from multicast_harness._internal.site.changes import HostCommands, ManualEdit, SiteChange, SiteEdit
 from multicast_harness._internal.site.openings import FRONT_END_PROGRAMS
 from multicast_harness._internal.workflows.case.reading import Reading
 from multicast_harness._internal.workflows.case.repair import Repair
@@ -50,7 +51,11 @@ def recommend_fix(reading: Reading, simulation: Simulation) -> CaseFix | None:
             parts.append(_remedy(cause))
         else:
             remaining.append(f"{cause.title}; to fix it, {cause.kind.remedy}")
+    edits: list[SiteEdit] = []
+    for part in parts:
+        edits += part.change.edits
     return CaseFix(
+        change=SiteChange(edits=tuple(edits)),
         text="; also ".join(part.text for part in parts),
         is_verified=is_verified,
         steps=tuple(step for part in parts for step in part.steps),
@@ -76,9 +81,14 @@ def _unrepaired_hosts(repair: Repair, causes: Sequence[Cause]) -> Iterator[str]:
 def _remedy(cause: Cause) -> CaseFix:
     """Return the general remedy of a cause, with the commands that its rule supplies for the first site."""
     if not cause.commands:
-        return CaseFix(text=cause.kind.remedy, is_verified=False)
+        manual = ManualEdit(device="", text=cause.kind.remedy)
+        return CaseFix(text=cause.kind.remedy, is_verified=False, change=SiteChange(edits=(manual,)))
     device = next(iter(cause.devices), "")
+    edit: SiteEdit = ManualEdit(device=device, text=cause.kind.remedy)
+    if any(site.host == device for site in cause.sites):
+        edit = HostCommands(device=device, commands=cause.commands, undo=cause.undo)
     return CaseFix(
+        change=SiteChange(edits=(edit,)),
         text=cause.kind.remedy,
         is_verified=False,
         steps=(FixStep(device=device, text=cause.kind.remedy, commands=cause.commands, undo=cause.undo),),

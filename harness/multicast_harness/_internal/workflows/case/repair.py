@@ -24,6 +24,7 @@ from multicast_harness._internal.workflows.case.forecast import (
 )
 from multicast_harness._internal.workflows.emit.hosts import commands_between
 from multicast_harness._internal.workflows.emit.network import DeviceCommands
+from multicast_harness._internal.workflows.emit.site_change import site_change
 from multicast_harness._internal.workflows.emit.steps import Step
 from multicast_harness._internal.workflows.emit.substitution import fill_placeholders
 from multicast_harness._internal.workflows.fix.candidates import CandidateChange, candidate_changes
@@ -126,6 +127,7 @@ def _instructions(failing: Forecast, fixed: LoadedVariant, fix: Fix) -> CaseFix:
         is_verified=verify(_status(failing), Status.PASSED) is Verification.VERIFIED,
         steps=command_steps(parts),
         notes=tuple(notes),
+        change=site_change(parts),
     )
 
 

@@ -13,6 +13,7 @@ from multicast_harness._internal.reporting.case import CaseFix, CaseReport, Repl
 from multicast_harness._internal.reporting.diagram.model import GUESSED_PROFILE
 from multicast_harness._internal.scenario.cluster_config.corosync_rejections import RejectedConfigError
 from multicast_harness._internal.secrets import redact
+from multicast_harness._internal.site.changes import SiteChange
 from multicast_harness._internal.terminal import replace_unprintable
 from multicast_harness._internal.workflows.case.reading import Reading, apply_rules, require_health
 from multicast_harness._internal.workflows.case.recommendation import recommend_fix
@@ -48,6 +49,11 @@ class Case:
     def exit_code(self) -> ExitCode:
         """The exit code of ``mcast diagnose``."""
         return self.report.exit_code
+
+    @property
+    def change(self) -> SiteChange | None:
+        """The edits of the fix, for ``write_fix``, or None if there is no fix."""
+        return None if self.report.fix is None else self.report.fix.change
 
     def as_data(self) -> dict[str, Any]:
         """Return the result as JSON-compatible data, as ``mcast diagnose --json`` prints it."""
@@ -130,6 +136,10 @@ def diagnose_site(
         from multicast_harness._internal.workflows.case.replica.clearance import evaluate_rules  # noqa: PLC0415  loads the lab code
 
         reading, replication = evaluate_rules(site, reading, on_progress, lab_within_s)
+    if fix is not None and not fix.change.is_manual:
+        from multicast_harness._internal.workflows.case.change import with_applied_change  # noqa: PLC0415  loads the editors
+
+        fix = with_applied_change(fix, site)
     report = build_report(reading, index.timeline, observed, simulation.reproduction, fix)
     # The diagnosis summarises these lines in one assumption.
     harmless = {(at.source, at.line) for at in index.derived(harmless_rate_limits)}
@@ -213,6 +223,7 @@ def _fix_data(fix: CaseFix) -> dict[str, Any]:
         "steps": steps,
         "notes": list(fix.notes),
         "remaining": list(fix.remaining),
+        "change": fix.change.as_data(),
     }
 
 

@@ -13,8 +13,10 @@ from ipaddress import IPv4Network
 from multicast_harness._internal.scenario.profiles import Profile, load
 from multicast_harness._internal.scenario.sections.network import Link, Network
 from multicast_harness._internal.scenario.sections.switches import Switch
+from multicast_harness._internal.site.changes import SettingKey
 from multicast_harness._internal.workflows.emit import data
 from multicast_harness._internal.workflows.emit.changes import Defaults, is_verified_default, profile_defaults
+from multicast_harness._internal.workflows.emit.comparison import changed_values, comparable_settings
 from multicast_harness._internal.workflows.emit.model import Kind, Platform
 from multicast_harness._internal.workflows.emit.port_steps import port_steps
 from multicast_harness._internal.workflows.emit.real_names import bridge_name, with_port_names
@@ -52,6 +54,8 @@ class DeviceCommands:
     """The name of a Linux bridge on its host, if known."""
     units: Mapping[int, int] = field(default_factory=dict)
     """The number of the routed interface of each VLAN that has one."""
+    intended: tuple[tuple[SettingKey, object], ...] = ()
+    """The changed settings of a switch, with their new values."""
 
     @property
     def device(self) -> str:
@@ -153,7 +157,11 @@ def _changed_switch(
     defaults = {} if own is None else profile_defaults(custom or load(old.profile))
     part = _part(name, compared, platform, then, now, after, defaults=defaults, running=old)
     steps = Steps(steps=(*ports.steps, *part.steps.steps), without=(*ports.without, *part.steps.without))
-    return replace(part, steps=steps)
+    vlans = {*(old.vlans or ()), *(new.vlans or ())}
+    intended = changed_values(
+        comparable_settings(old, vlans, before.mtu), comparable_settings(new, vlans, after.mtu)
+    )
+    return replace(part, steps=steps, intended=intended)
 
 
 def _emitted(network: Network, name: str, switch: Switch, other: Platform | None) -> DeviceCommands:

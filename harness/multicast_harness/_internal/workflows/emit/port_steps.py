@@ -21,6 +21,7 @@ from multicast_harness._internal.workflows.emit.model import Kind, Platform
 from multicast_harness._internal.workflows.emit.steps import Step, Steps, build_step
 from multicast_harness._internal.workflows.emit.substitution import TemplateValues, is_safe_name, quote_name
 
+MANUALLY = "make this change manually: "
 _PROTOCOLS = {number: name for name, number in PROTOCOL_NUMBERS.items()}
 _LAG_MODES = {"active": "active", "passive": "passive", "off": "on"}
 
@@ -61,7 +62,7 @@ def port_steps(platform: Platform | None, old: Switch, new: Switch) -> Steps:
             )
         else:
             source = f" (see {quote_name(edit.line)})" if edit.line else ""
-            manual.append(f"make this change manually: {edit.description}{source}")
+            manual.append(f"{MANUALLY}{edit.description}{source}")
     return Steps(steps=tuple(steps), without=tuple(manual))
 
 

@@ -69,7 +69,7 @@ _PROBABLY_DEFAULT = (
     "undo command if the value is already set"
 )
 _FIRST, _SNOOPING, _BEFORE, _QUERIER, _LAST = range(5)
-_STAGES = {
+_STAGES: dict[Kind | None, int] = {
     Kind.SNOOPING_OFF: _FIRST,
     Kind.ALL_SNOOPING_OFF: _FIRST,
     Kind.UNREGISTERED_FLOODED: _FIRST,
@@ -103,7 +103,7 @@ class Step:
     """
 
     what: str
-    kind: Kind
+    kind: Kind | None
     lines: tuple[str, ...]
     undo: tuple[str, ...]
     by_clicks: bool
@@ -230,7 +230,7 @@ def _is_idle(change: Change, after: Settings) -> bool:
     return change.setting.key == "querier" and change.new is False and snoops is False
 
 
-def _stage(kind: Kind, platform: Platform) -> int:
+def _stage(kind: Kind | None, platform: Platform) -> int:
     if platform.snoops_first and kind in {Kind.SNOOPING_ON, Kind.ALL_SNOOPING_ON, Kind.MLD_SNOOPING_ON}:
         return _SNOOPING
     return _STAGES.get(kind, _LAST)

@@ -10,6 +10,7 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionKind
 from multicast_harness._internal.engine.runner.sensitivity import Sensitivity
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.site.changes import SiteChange
 from multicast_harness._internal.workflows.fix.search import SearchResult
 from multicast_harness._internal.workflows.fix.verification import Verification, verify
 
@@ -63,6 +64,8 @@ class FixResult:
     notes: tuple[str, ...] = ()
     sensitivities: tuple[Sensitivity, ...] = ()
     """The effect of other vendor defaults without a fix, and then with the best fix."""
+    change: SiteChange | None = None
+    """The edits of the best fix, for ``write_fix``."""
 
     @property
     def remarks(self) -> tuple[str, ...]:
@@ -130,6 +133,7 @@ class FixResult:
                 for fix in (() if found is None else found.rejected)
             ],
             "instructions": "\n".join(self.instructions).strip(),
+            "change": None if self.change is None else self.change.as_data(),
             "lab": None
             if proof is None
             else {"before": proof.before or None, "after": proof.after or None, "error": proof.error or None},

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
+from multicast_harness._internal.ingest.cluster_inputs import cluster_differences
 from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
@@ -114,7 +115,14 @@ def _participants(states: Sequence[SiteState]) -> set[str]:
 
 def _cluster_lines(sites: Sequence[Site]) -> Iterator[Place]:
     old, new = (next((found for found in site.devices if found.device.cluster), None) for site in sites[:2])
-    for change in changed_settings(old, new) if old and new else ():
+    changes = list(changed_settings(old, new)) if old and new else []
+    # The replica also gives each node its own file, if that file differs from the others.
+    planned = {file.name: file for file in sites[1].files if file.cluster}
+    differing = {difference.file for difference in cluster_differences(sites[0].files)}
+    for file in sites[0].files:
+        if file.member.name in differing and file.member.host and file.name in planned:
+            changes += changed_settings(file.configurations[0], planned[file.name].configurations[0])
+    for change in changes:
         section, key = clause_key(change.setting.clause)
         is_device = section.startswith("quorum.device") and key in _DEVICE_KEYS
         is_used = has_trait(section, key, Trait.SAFE) and key != "config_version"

@@ -1,6 +1,7 @@
-"""Give the hosts of a rehearsal the kernel settings and the policy routing that their archives record.
+"""Give the hosts of a rehearsal the state that their archives record.
 
-No parsed network configuration contains this state, so it stays the same throughout a rollout.
+No parsed network configuration contains the kernel settings and the policy routing, so they stay the same
+throughout a rollout. The archives also show each node's corosync.conf, and whether corosync is running.
 """
 
 from __future__ import annotations
@@ -8,14 +9,18 @@ from __future__ import annotations
 from dataclasses import replace
 
 from multicast_harness._internal.ingest.bundles.limits import InputFileError
+from multicast_harness._internal.ingest.cluster_inputs import cluster_differences
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host, PolicyRoute, RecordedState
 from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.workflows.replica.kernel_state import comparison
 from multicast_harness._internal.workflows.replica.kernel_state.hosts import Snapshots
 from multicast_harness._internal.workflows.replica.kernel_state.routing import Route
 from multicast_harness._internal.workflows.replica.kernel_state.sysctls import sysctl_steps
+from multicast_harness._internal.workflows.rollout.cluster_versions import resolve_clusters
+from multicast_harness._internal.workflows.rollout.needs.state import SiteState, cluster_nodes
 from multicast_harness._internal.workflows.rollout.needs.versions import Versions
 
 _PORTABLE_SYSCTLS = ("net.ipv4.", "net.ipv6.")
@@ -38,7 +43,34 @@ def with_recorded_state(versions: Versions, old: Site) -> Versions:
             if hosts[name].configuration is not None:
                 hosts[name] = replace(hosts[name], recorded=recorded[name])
         states.append(replace(state, hosts=hosts))
+    states[0] = _with_recorded_daemons(states[0], old)
     return replace(versions, states=tuple(states))
+
+
+def _with_recorded_daemons(state: SiteState, old: Site) -> SiteState:
+    """Return the state of OLD with each node's own corosync.conf, and without the stopped daemons."""
+    own: dict[str, ClusterConfig] = {}
+    differing = {difference.file for difference in cluster_differences(old.files)}
+    for file in old.files:
+        node = _node_of(file.member.host, state, old)
+        if node and file.member.name in differing:
+            alone = replace(old)
+            alone.files = [other for other in old.files if other.cluster is None or other is file]
+            own[node] = resolve_clusters([old, alone])[1]
+    stopped = {_node_of(host, state, old) for host in old.stopped_hosts}
+    if not own and not stopped:
+        return state
+    # The first file stands for the whole cluster, so the usual file comes first.
+    files = {node: config for node, config in state.files.items() if node not in own} | own
+    running = {}
+    for node in state.running:
+        if node not in stopped and node in cluster_nodes(files[node]):
+            running[node] = files[node]
+    return replace(state, files=files, running=running)
+
+
+def _node_of(host: str, state: SiteState, site: Site) -> str:
+    return match_device_name(site.aliases.get(host, host), list(state.files))
 
 
 def _recorded_state(listed: comparison.Host) -> RecordedState:

@@ -86,13 +86,18 @@ class _Edits:
         for member in self.edited:
             if member.path.startswith(_SHARED_FOLDER) and not member.path.startswith(_NODE_FOLDER):
                 sources.setdefault(member.path, member)
+        # If every local copy has been edited too, these copies show the differences between the nodes.
+        local_copies = {key: member for key, member in self._new.items() if key[1] in _LOCAL_COPIES}
+        has_local_edits = bool(local_copies) and all(each in self.edited for each in local_copies.values())
         for (host, path), member in self._new.items():
-            if host not in self._recollected:
+            local = next((own for own, shared in _LOCAL_COPIES.items() if shared == path), "")
+            if has_local_edits and (local or path in _LOCAL_COPIES):
+                is_superseded = _digest(local_copies.get((host, local))) == digest_of(member)
+            elif host not in self._recollected:
                 source = sources.get(_LOCAL_COPIES.get(path, path))
                 is_superseded = source is not None and self._is_copy(member, source, may_be_outdated=True)
             else:
                 # The node has been collected again, so its local copy shows which file it really has.
-                local = next((own for own, shared in _LOCAL_COPIES.items() if shared == path), "")
                 source = self._new.get((host, local))
                 is_superseded = source is not None and self._is_copy(member, source, may_be_outdated=False)
             if is_superseded:

@@ -30,7 +30,7 @@ from multicast_harness._internal.ingest.configs.pasted import with_host
 from multicast_harness._internal.ingest.draft.hosts.uplinks import is_host, names_in_path
 from multicast_harness._internal.ingest.file_parser import FileParser, FileStatus, InputFile, digest_of
 from multicast_harness._internal.ingest.host_inputs import network_files
-from multicast_harness._internal.ingest.load import Site, load_site
+from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.workflows.rollout.edited_archives import apply_edits, unchanged_outputs
 from multicast_harness._internal.workflows.rollout.file_keys import file_key
 from multicast_harness._internal.workflows.rollout.line_diff import Unverified
@@ -39,6 +39,11 @@ from multicast_harness._internal.workflows.rollout.unevaluated import (
     is_compared_separately,
     is_sysctl,
     unevaluated_settings,
+)
+from multicast_harness._internal.workflows.rollout.written_fix import (
+    is_written_fix,
+    load_old,
+    load_written_fix,
 )
 
 UNNAMED_HOST = "localhost"
@@ -60,11 +65,13 @@ def read_snapshots(
 ) -> tuple[Site, Site]:
     """Load the sites from before and after a change, and give both versions of a file the same name.
 
-    If ``is_partial`` is true, a file that ``new`` lacks is unchanged. An unchanged file is parsed only once.
-    Raises HarnessError on failure.
+    If ``is_partial`` is true, a file that ``new`` lacks is unchanged. The same applies to the folder of
+    a written fix. An unchanged file is parsed only once. Raises HarnessError on failure.
     """
-    today, planned = load_site((old.as_posix(),)), load_site((new.as_posix(),))
-    if is_partial:
+    today = load_old(old)
+    is_fix = is_written_fix(new)
+    planned = load_written_fix(new, today) if is_fix else load_old(new)
+    if is_partial and not is_fix:
         part = replace(planned)  # The copy keeps the selection of the complete site uncached.
         part.check()
         _require_configuration(part)

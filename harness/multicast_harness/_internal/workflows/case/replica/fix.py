@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause
 from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.reporting.case import CaseFix, FixStep
+from multicast_harness._internal.site.changes import ManualEdit, SiteChange, SiteEdit
 from multicast_harness._internal.terminal import replace_unprintable
 from multicast_harness._internal.workflows.case.repair import command_steps
 from multicast_harness._internal.workflows.case.replica.description import absent_nodes
+from multicast_harness._internal.workflows.case.replica.edits import host_edits
 from multicast_harness._internal.workflows.case.replica.fix_steps import fix_steps, fix_text
 from multicast_harness._internal.workflows.emit.hosts import commands_between
+from multicast_harness._internal.workflows.emit.site_change import site_change
 from multicast_harness._internal.workflows.fix.search import apply_changes
 from multicast_harness._internal.workflows.fix.side_effects import added_querier_warning
 from multicast_harness._internal.workflows.replica.daemons import Corosync
@@ -24,9 +28,12 @@ _RESTART = "systemctl restart corosync"
 
 
 def replica_fix(
-    investigation: Investigation, others: Iterable[Cause], *, is_conclusive: bool
+    investigation: Investigation, others: Iterable[Cause], members: Sequence[Member], *, is_conclusive: bool
 ) -> CaseFix | None:
-    """Return the fix, or None if the replica has no repair. ``others`` lists the further probable faults."""
+    """Return the fix, or None if the replica has no repair.
+
+    ``others`` lists the further probable faults, and ``members`` the input files.
+    """
     findings = investigation.findings
     if not findings.repairs:
         return None
@@ -35,27 +42,37 @@ def replica_fix(
         remaining.append("a further fault, because the replica is not healthy after this fix")
     on_hosts = [correction for correction in findings.corrections if correction[1].on_switch is None]
     is_certain = is_conclusive and not (investigation.omissions or investigation.is_ambiguous)
+    switch_steps, switch_edits = _switch_changes(investigation)
     return CaseFix(
+        change=SiteChange(edits=(*switch_edits, *host_edits(on_hosts, members))),
         text=fix_text(findings.corrections),
         is_verified=is_certain and findings.is_verified,
         tested_in="replica",
-        steps=(*_switch_steps(investigation), *fix_steps(on_hosts), *_restarts(investigation)),
+        steps=(*switch_steps, *fix_steps(on_hosts), *_restarts(investigation)),
         notes=tuple(map(replace_unprintable, (*findings.doubts, *_notes(investigation)))),
         remaining=tuple(remaining),
     )
 
 
-def _switch_steps(investigation: Investigation) -> Iterator[FixStep]:
+def _switch_changes(investigation: Investigation) -> tuple[tuple[FixStep, ...], tuple[SiteEdit, ...]]:
+    """Return the repairs of the switches, as steps for the report and as edits."""
     imported = investigation.replica.network.imported
-    for suspect, change in investigation.findings.corrections:
-        if imported is not None and change.on_switch is not None:
-            fixed = apply_changes(imported.variant, [change.on_switch])
-            commands = command_steps(commands_between(imported.variant.scenario, fixed.scenario))
-            *steps, last = commands or [FixStep(device=suspect.host, text=change.instruction)]
-            warning = added_querier_warning(build(imported.variant), build(fixed))
-            if warning and investigation.replica.has_snooping_bridge:
-                last = replace(last, notes=(*last.notes, warning))
-            yield from (*steps, last)
+    repairs = [each for each in investigation.findings.corrections if each[1].on_switch is not None]
+    if imported is None or not repairs:
+        return (), ()
+    fixed = apply_changes(imported.variant, [change.on_switch for _, change in repairs if change.on_switch])
+    parts = commands_between(imported.variant.scenario, fixed.scenario)
+    steps, edits = list(command_steps(parts)), list(site_change(parts).edits)
+    for suspect, change in repairs:
+        part = next((part for part in parts if part.device == suspect.host), None)
+        if part is None or part.steps.without:
+            steps.append(FixStep(device=suspect.host, text=change.instruction))
+        if part is None:
+            edits.append(ManualEdit(device=suspect.host, text=change.instruction))
+    warning = added_querier_warning(build(imported.variant), build(fixed))
+    if steps and warning and investigation.replica.has_snooping_bridge:
+        steps[-1] = replace(steps[-1], notes=(*steps[-1].notes, warning))
+    return tuple(steps), tuple(edits)
 
 
 def _restarts(investigation: Investigation) -> Iterator[FixStep]:

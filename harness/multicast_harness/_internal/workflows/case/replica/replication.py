@@ -25,6 +25,7 @@ from multicast_harness._internal.reporting.case import (
     ReplicaReport,
     ReplicaStatus,
 )
+from multicast_harness._internal.site.changes import ManualEdit, SiteChange
 from multicast_harness._internal.site.flows import Flow
 from multicast_harness._internal.terminal import replace_unprintable
 from multicast_harness._internal.workflows.case.reading import Reading
@@ -134,11 +135,14 @@ class Replication:
     def fix(self, reading: Reading) -> CaseFix | None:
         """Return the replica's fix, or None if the replica did not find the first cause."""
         if reading.faults and reading.faults[0].key == HYPOTHESIS_KEY:
-            return CaseFix(text=reading.faults[0].kind.remedy, is_verified=False, tested_in="replica")
+            remedy = reading.faults[0].kind.remedy
+            change = SiteChange(edits=(ManualEdit(device="", text=remedy),))
+            return CaseFix(text=remedy, is_verified=False, tested_in="replica", change=change)
         if self.investigation is None or not reading.faults or reading.faults[0].key != CAUSE_KEY:
             return None
         others = (cause for cause in reading.assessment.faults if cause.key != CAUSE_KEY)
-        return replica_fix(self.investigation, others, is_conclusive=self.is_conclusive)
+        members = reading.material.inputs.members
+        return replica_fix(self.investigation, others, members, is_conclusive=self.is_conclusive)
 
 
 def _with_hypothesis(reading: Reading, investigation: Investigation) -> Reading:

@@ -9,6 +9,7 @@ from multicast_harness._internal.engine.netns.workloads.paths import Path
 from multicast_harness._internal.net.protocols.firewall.rules import Action
 from multicast_harness._internal.site.firewall import RuleLine, parse_rule_lines, reaching_hooks
 from multicast_harness._internal.site.openings import Manager, ufw_commands
+from multicast_harness._internal.workflows.planned.firewalls import RULE_FILES
 from multicast_harness._internal.workflows.replica.kernel_state.model import (
     Change,
     Exemption,
@@ -19,12 +20,6 @@ from multicast_harness._internal.workflows.replica.kernel_state.model import (
 from multicast_harness._internal.workflows.replica.lasting import firewalld, proxmox
 from multicast_harness._internal.workflows.replica.lasting.nodes import Node
 
-_RULE_FILES = {
-    "nft": r"/etc/(?:(?:sysconfig/)?nftables\.conf|nftables/.+)",
-    "iptables": r"/etc/(?:iptables/rules\.v4|sysconfig/iptables)",
-    "ip6tables": r"/etc/(?:iptables/rules\.v6|sysconfig/ip6tables)",
-    "ebtables": r"/etc/sysconfig/ebtables",
-}
 _DIRECTIONS = {"input": "in", "output": "out"}
 _RELOAD = "a reboot or a reload of the rules"
 
@@ -126,7 +121,7 @@ def _rule_file(node: Node, rule: RuleLine, exemption: Exemption | None) -> Lasti
             line = f"{match} accept" if tool == "nft" else f"-A {rule.chain} {match} -j ACCEPT"
             lines.append(line)
     found = LastingChange(text="", lines=tuple(lines), undone_by=_RELOAD)
-    for path, text in node.files(_RULE_FILES[tool.partition("-")[0]]).items():
+    for path, text in node.files(RULE_FILES[tool.partition("-")[0]]).items():
         for other in parse_rule_lines(tool, text):
             is_policy = not rule.is_rule and not other.is_rule and Action.DROP in other.actions
             if other.place == rule.place and (is_policy or _words(other) == _words(rule)):

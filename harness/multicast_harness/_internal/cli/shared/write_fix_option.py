@@ -1,0 +1,51 @@
+"""The ``--write-fix`` option of ``mcast diagnose`` and ``mcast fix``."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.site.changes import SiteChange
+    from multicast_harness._internal.workflows.planned.folder import WrittenFix
+
+write_fix_option = click.option(
+    "--write-fix",
+    "fix_folder",
+    type=click.Path(file_okay=False, path_type=Path),
+    metavar="DIR",
+    help="Write the files that the fix changes to DIR, and print the mcast rehearse command for them.",
+)
+
+
+def check_fix_folder(folder: Path, inputs: Iterable[Path]) -> None:
+    """Raise HostError if the folder must not be written."""
+    from multicast_harness._internal.workflows.planned.folder import check_folder  # noqa: PLC0415  loads the change check
+
+    check_folder(folder, inputs)
+
+
+def write_fix_folder(change: SiteChange | None, folder: Path) -> WrittenFix | None:
+    """Write a fix. Return None, after printing the reason, if there is no fix that can be written."""
+    from multicast_harness._internal.api.writing import write_fix  # noqa: PLC0415  loads the change check
+    from multicast_harness._internal.workflows.planned.folder import UnwritableFixError  # noqa: PLC0415
+
+    try:
+        return write_fix(change, folder)
+    except UnwritableFixError as error:
+        stale = "; the existing folder is unchanged" if folder.exists() else ""
+        click.echo(f"{folder} was not written{stale}: {error}", err=True)
+        return None
+
+
+def print_next_step(written: WrittenFix) -> None:
+    """Print the written files, and the command that rehearses them."""
+    click.echo()
+    for path in written.files:
+        click.echo(f"wrote {path}")
+    for reason in written.accepted:
+        click.echo(f"The command below accepts that {reason}.")
+    click.echo(f"To test the fix and get its runbook, run:\n  {written.command}")

@@ -1,0 +1,106 @@
+"""Apply the edits of a fix to the files of its site."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Mapping
+from dataclasses import replace
+from pathlib import Path
+
+from multicast_harness._internal.ingest.bundles import STDIN, InputFileError
+from multicast_harness._internal.ingest.configs.linux.firewalld_files import InvalidFileError
+from multicast_harness._internal.ingest.load import Site, load_site
+from multicast_harness._internal.secrets import redact
+from multicast_harness._internal.site.changes import (
+    CommandStatus,
+    FilePatch,
+    HostCommands,
+    ManualEdit,
+    SiteChange,
+    SiteEdit,
+    SwitchCommands,
+)
+from multicast_harness._internal.site.patches import apply_hunks
+from multicast_harness._internal.terminal import replace_unprintable
+from multicast_harness._internal.workflows.emit.site_change import describe_test
+from multicast_harness._internal.workflows.planned import cluster, firewalld, firewalls
+from multicast_harness._internal.workflows.planned.files import NoPatchError, PlannedFiles
+from multicast_harness._internal.workflows.planned.network import patch_network
+from multicast_harness._internal.workflows.planned.switches import check_commands
+
+_RUNNING_STATE_ONLY = "it changes only the running state, and no file"
+
+
+def apply_change(change: SiteChange, site: Site) -> SiteChange:
+    """Return a change with its switch commands tested, and with the patches that make it permanent."""
+    files = PlannedFiles(site)
+    edits: list[SiteEdit] = []
+    problems = list(change.problems)
+    for edit in change.edits:
+        try:
+            if isinstance(edit, FilePatch):
+                _apply_patch(files, edit)
+            elif isinstance(edit, SwitchCommands):
+                edits.append(tested := check_commands(edit, files))
+                if tested.status is not CommandStatus.TESTED and not files.changes(edit.device):
+                    problems.append(f"for {tested.device}, {describe_test(tested)}")
+            elif isinstance(edit, ManualEdit) and edit.excerpt:
+                cluster.merge_settings(files, edit.excerpt)
+            else:
+                edits.append(edit)
+            if isinstance(edit, HostCommands):
+                _make_permanent(files, edit)
+        except (NoPatchError, InputFileError, InvalidFileError) as error:
+            problems.append(str(error))
+    try:
+        cluster.raise_version(files)
+        edits += list(files.patches())
+    except (NoPatchError, InputFileError) as error:
+        problems.append(str(error))
+    if not problems and all(isinstance(edit, HostCommands) for edit in edits):
+        problems.append(_RUNNING_STATE_ONLY)
+    if STDIN in site.arguments:
+        problems.append("a part of the input is not a file")
+    printable = tuple(replace_unprintable(redact(problem)) for problem in problems)
+    return replace(change, edits=tuple(edits), inputs=site.arguments, problems=printable)
+
+
+def load_unchanged(checksums: Mapping[str, str]) -> Site:
+    """Load the inputs of an imported scenario. Raises InputFileError if one is missing or has changed."""
+    for name in checksums:
+        if not Path(name).exists():
+            raise InputFileError(f"{name}, from which the scenario was imported, does not exist")
+    site = load_site(checksums)
+    for name, checksum in site.checksums.items():
+        if checksum != checksums[name]:
+            raise InputFileError(f"{name} has changed since the scenario was imported from it")
+    return site
+
+
+def _apply_patch(files: PlannedFiles, patch: FilePatch) -> None:
+    member = next(member for member in files.members if member.name == patch.file)
+    files.update(member, apply_hunks(files.text(member), patch.hunks), patch.device)
+
+
+def _make_permanent(files: PlannedFiles, edit: HostCommands) -> None:
+    """Edit the files from which a host loads the settings that some commands change. Raises NoPatchError."""
+    if edit.lasting_path:
+        firewalls.patch_proxmox_file(files, edit.device, edit.lasting, edit.lasting_path)
+        return
+    try:
+        commands = [shlex.split(line) for line in edit.lasting or edit.commands]
+        undo = [shlex.split(line) for line in edit.undo]
+    except ValueError as error:
+        raise NoPatchError(f"the commands for {edit.device} have no equivalent in a file") from error
+    of_network = []
+    for argv in filter(None, commands):
+        if argv[0].partition("-")[0] in firewalls.RULE_FILES:
+            firewalls.patch_rule_file(files, edit.device, argv)
+        elif argv[0] == "firewall-cmd":
+            firewalld.patch_zone(files, edit.device, argv)
+        elif argv[:2] == ["pvesh", "create"]:
+            firewalls.patch_proxmox_file(files, edit.device, [firewalls.proxmox_rule(argv)])
+        else:
+            of_network.append(argv)
+    if of_network:
+        patch_network(files, edit.device, of_network, undo)

@@ -1,0 +1,84 @@
+"""Edit the copies of corosync.conf in place, and raise their ``config_version``."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+
+from multicast_harness._internal.errors import Problem
+from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.scenario.cluster_config.sections import Section, parse
+from multicast_harness._internal.site.cluster import Program
+from multicast_harness._internal.workflows.planned.files import NoPatchError, PlannedFiles
+
+_ALL_NODES = "all nodes"
+_LOCAL_COPY, _SHARED_COPY = "/etc/corosync/corosync.conf", "/etc/pve/corosync.conf"
+
+
+def _copies(files: PlannedFiles) -> list[Member]:
+    """Return every corosync.conf of a site."""
+    names = set()
+    for file in files.site.files:
+        if file.cluster is not None and file.cluster.program is Program.COROSYNC:
+            names.add(file.member.name)
+    return [each for each in files.members if each.name in names or each.path in {_LOCAL_COPY, _SHARED_COPY}]
+
+
+def merge_settings(files: PlannedFiles, excerpt: Sequence[str]) -> None:
+    """Give all copies the settings in an excerpt of corosync.conf. Raises NoPatchError."""
+    if not (copies := _copies(files)):
+        raise NoPatchError("the input has no corosync.conf")
+    for path, section in _parse("\n".join(excerpt)).walk():
+        for entry in section.entries:
+            for member in copies:
+                text = _with_setting(files.text(member), path, entry.key, entry.value)
+                files.update(member, text, member.host or _ALL_NODES)
+
+
+def raise_version(files: PlannedFiles) -> None:
+    """If a copy has changed, give all copies a version that is higher than any version in use.
+
+    A cluster without a version keeps working without one. Raises NoPatchError.
+    """
+    copies = _copies(files)
+    changed = [member for member in copies if files.text(member) != member.text()]
+    if not changed:
+        return
+    versions = [0]
+    for member in copies:
+        for totem in _parse(member.text()).named("totem"):
+            entry = totem.last("config_version")
+            versions.append(int(entry.value) if entry and entry.value.isdecimal() else 0)
+        # Proxmox VE would install the wrong setting again from its cluster file system.
+        for local in changed:
+            if member.path == _SHARED_COPY and (member.host, member.text()) == (local.host, local.text()):
+                files.update(member, files.text(local), member.host)
+    for member in copies if max(versions) else ():
+        text = _with_setting(files.text(member), "totem", "config_version", str(max(versions) + 1))
+        files.update(member, text, member.host or _ALL_NODES)
+
+
+def _parse(text: str) -> Section:
+    problems: list[Problem] = []
+    root = parse(text, Path("corosync.conf"), problems)
+    if problems:
+        raise NoPatchError(
+            "a corosync.conf contains other text or a syntax error, and must be edited manually"
+        )
+    return root
+
+
+def _with_setting(text: str, path: str, key: str, value: str) -> str:
+    """Return a file in which the only section with a dotted path has a setting. Raises NoPatchError."""
+    sections = [section for name, section in _parse(text).walk() if name == path]
+    if len(sections) != 1:
+        raise NoPatchError(f"{key} must be set manually, because corosync.conf has no single {path} section")
+    lines, section = text.split("\n"), sections[0]
+    if entry := section.last(key):
+        before, colon, _ = lines[entry.line - 1].partition(":")
+        lines[entry.line - 1] = f"{before}{colon} {value}"
+    else:
+        column = section.entries[0].column if section.entries else 1
+        indentation = lines[section.entries[0].line - 1][: column - 1] if section.entries else "  "
+        lines.insert(section.line, f"{indentation}{key}: {value}")
+    return "\n".join(lines)

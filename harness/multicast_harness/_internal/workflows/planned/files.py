@@ -1,0 +1,98 @@
+"""The files of a site while a fix is applied to them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.ingest.bundles.service_files import all_files
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
+from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.secrets import HIDDEN, redact_file, redact_settings
+from multicast_harness._internal.secrets.keywords import HIDDEN_IN_XML
+from multicast_harness._internal.site.changes import FilePatch
+from multicast_harness._internal.site.names import match_device_name, source_device
+from multicast_harness._internal.site.patches import find_hunks
+
+
+class NoPatchError(Exception):
+    """Raised if a change cannot be made in the files. The message completes "The fix cannot be written:"."""
+
+
+def device_path(member: Member) -> str:
+    """Return the path of a file on its device, or an empty string if the input does not show it."""
+    _, folder, rest = member.name.rpartition("/etc/")
+    return member.path or (folder + rest if folder else "")
+
+
+def is_free_of_secrets(member: Member, text: str) -> bool:
+    """Return whether a version of a file has no secret, no comment, and no part that is hidden or damaged."""
+    is_intact = not any(mark in text for mark in (HIDDEN, HIDDEN_IN_XML, "\ufffd"))
+    return is_intact and redact_file(device_path(member), text) == text
+
+
+def unknown_lines(configuration: Configuration) -> int:
+    """Return the number of lines that the parser does not understand. An edit must not add such a line."""
+    return configuration.ledger.counts()[LineStatus.NOT_UNDERSTOOD]
+
+
+class PlannedFiles:
+    """The current texts of a site's files. The site itself does not change."""
+
+    def __init__(self, site: Site) -> None:
+        self.site = site
+        self._members = {member.name: member for member in all_files(site.inputs)}
+        self._texts: dict[str, str] = {}
+        self._devices: dict[str, str] = {}
+
+    @property
+    def members(self) -> list[Member]:
+        """The original files, and the added files as empty files."""
+        return list(self._members.values())
+
+    def of_host(self, host: str) -> list[Member]:
+        """Return the files of a host."""
+        found = []
+        for member in self._members.values():
+            if member.host:
+                owner = match_device_name(self.site.aliases.get(member.host, member.host), [host])
+            else:
+                owner = source_device("", member.name, [host])
+            if owner or member.host == host:
+                found.append(member)
+        return found
+
+    def text(self, member: Member) -> str:
+        """Return the current text of a file. Raises InputFileError."""
+        return self._texts[member.name] if member.name in self._texts else member.text()
+
+    def changes(self, device: str) -> bool:
+        """Return whether a file of a device has been edited."""
+        return device in self._devices.values()
+
+    def update(self, member: Member, text: str, device: str) -> None:
+        """Replace the text of a file."""
+        self._texts[member.name] = text
+        self._devices.setdefault(member.name, device)
+
+    def add(self, sibling: Member, path: str) -> Member:
+        """Add an empty file to the host that has ``sibling``, whose path must be known."""
+        name = sibling.name.removesuffix(device_path(sibling)) + path
+        self._members[name] = replace(sibling, name=name).at_path(path).with_text("")
+        return self._members[name]
+
+    def patches(self) -> Iterator[FilePatch]:
+        """Yield a patch for each changed file. Raises NoPatchError if a changed line may have a secret."""
+        for name, text in self._texts.items():
+            member = self._members[name]
+            hunks = find_hunks(member.text(), text)
+            for hunk in hunks:
+                if any(HIDDEN in redact_settings(line) for line in (*hunk.removed, *hunk.added)):
+                    raise NoPatchError(
+                        f"line {hunk.start + 1} of {name} must be changed manually, because it has a comment "
+                        "or may contain a secret"
+                    )
+            if hunks:
+                yield FilePatch(device=self._devices[name], file=name, path=device_path(member), hunks=hunks)

@@ -1,0 +1,141 @@
+"""Write a fix as a folder that ``mcast rehearse`` and ``mcast check-change`` accept as NEW."""
+
+from __future__ import annotations
+
+import os
+import shlex
+from collections.abc import Iterable
+from dataclasses import dataclass
+from pathlib import Path
+
+from multicast_harness._internal.errors import ExitCode, HarnessError
+from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.ingest.bundles.service_files import all_files
+from multicast_harness._internal.ingest.file_parser import digest_of
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.output import (
+    FolderFile,
+    OverwriteError,
+    check_output_folder,
+    write_output_folder,
+)
+from multicast_harness._internal.site.changes import FilePatch, SiteChange, SwitchCommands
+from multicast_harness._internal.site.patches import apply_hunks, format_patch
+from multicast_harness._internal.workflows.planned.acceptances import intended_losses
+from multicast_harness._internal.workflows.planned.files import PlannedFiles, device_path, is_free_of_secrets
+from multicast_harness._internal.workflows.rollout.written_fix import (
+    COMMANDS,
+    INDEX,
+    PATCH,
+    FixIndex,
+    load_inputs,
+    short_path,
+    stored_name,
+)
+
+OPTION = "--write-fix"
+
+
+class UnwritableFixError(HarnessError):
+    """Raised if there is no fix, or if a fix cannot be expressed as changed files."""
+
+    exit_code = ExitCode.NOTHING
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class WrittenFix:
+    """A planned site. ``old``, ``new`` and ``accept_loss`` are the arguments of ``rehearse``."""
+
+    old: Path
+    new: Path
+    files: tuple[Path, ...]
+    accept_loss: tuple[str, ...] = ()
+    accepted: tuple[str, ...] = ()
+    """A description of each loss that ``accept_loss`` accepts."""
+
+    @property
+    def command(self) -> str:
+        """The command that rehearses the fix."""
+        words = ["mcast", "rehearse"]
+        words += (f"./{path}" if path.startswith("-") else path for path in map(str, (self.old, self.new)))
+        for selector in self.accept_loss:
+            words += ["--accept-loss", selector]
+        return shlex.join(words)
+
+    def as_data(self) -> dict[str, object]:
+        """Return the result as JSON-compatible data."""
+        return {
+            "folder": str(self.new),
+            "files": list(map(str, self.files)),
+            "command": self.command,
+            "accepted": list(self.accepted),
+        }
+
+
+def check_folder(folder: Path, inputs: Iterable[str | Path]) -> None:
+    """Raise HostError unless the fix for some inputs may be written to a folder."""
+    paths = [Path(name) for name in inputs]
+    for path in paths:
+        if path.is_dir() and folder.resolve().is_relative_to(path.resolve()):
+            problem = f"{folder} is in the input folder {path}, and would become a part of the input"
+            raise OverwriteError(problem, f"choose a folder outside {path} with {OPTION}")
+    check_output_folder(folder, inputs=paths, option=OPTION)
+
+
+def write_change(change: SiteChange, folder: Path) -> WrittenFix:
+    """Write the files that a change edits. Raises UnwritableFixError, HostError and InputFileError."""
+    if change.obstacles:
+        raise UnwritableFixError(f"the fix cannot be written as files: {'; '.join(change.obstacles)}")
+    check_folder(folder, change.inputs)
+    site = load_inputs(change.inputs)
+    members = {short_path(member.name): member for member in all_files(site.inputs)}
+    files: dict[str, FolderFile] = {}
+    originals: dict[str, str] = {}
+    for edit in change.edits:
+        if not isinstance(edit, FilePatch | SwitchCommands) or not edit.file:
+            continue
+        original = members.get(short_path(edit.file))
+        member = original or _added_file(site, edit)
+        name = stored_name(site, member)
+        if original is not None:
+            originals[name] = digest_of(original).hex()
+        suffix, text = _content(edit, member, name)
+        files[name + suffix] = FolderFile(text)
+    inputs = [os.path.relpath(Path(name).absolute(), folder.resolve()) for name in change.inputs]
+    index = FolderFile(FixIndex(inputs=inputs, originals=originals).as_text())
+    write_output_folder(folder, {**files, INDEX: index}, inputs=map(Path, change.inputs), option=OPTION)
+    old = Path(site.arguments[0]) if len(change.inputs) == 1 else folder / INDEX
+    losses = intended_losses(change, old, folder)
+    return WrittenFix(
+        old=old,
+        new=folder,
+        files=tuple(folder / name for name in files),
+        accept_loss=tuple(dict.fromkeys(loss.selector for loss in losses)),
+        accepted=tuple(dict.fromkeys(loss.reason for loss in losses)),
+    )
+
+
+def _added_file(site: Site, edit: FilePatch | SwitchCommands) -> Member:
+    """Return an empty file for a patch that creates a file. Raises UnwritableFixError for any other edit."""
+    files = PlannedFiles(site)
+    siblings = [member for member in files.of_host(edit.device) if device_path(member)]
+    if (
+        isinstance(edit, FilePatch)
+        and siblings
+        and not any(hunk.start or hunk.removed for hunk in edit.hunks)
+    ):
+        return files.add(siblings[0], edit.path)
+    raise UnwritableFixError(f"{edit.file} is no longer in the input; search for the fix again")
+
+
+def _content(edit: FilePatch | SwitchCommands, member: Member, name: str) -> tuple[str, str]:
+    """Return the suffix and the text of the file that stores an edit without copying a secret."""
+    if isinstance(edit, SwitchCommands):
+        return COMMANDS, "".join(f"{line}\n" for line in edit.commands)
+    try:
+        text = apply_hunks(member.text(), edit.hunks)
+    except ValueError as error:
+        raise UnwritableFixError(f"{edit.file} has changed; search for the fix again") from error
+    if not member.size or is_free_of_secrets(member, text):
+        return "", text
+    return PATCH, format_patch(name, edit.hunks)
