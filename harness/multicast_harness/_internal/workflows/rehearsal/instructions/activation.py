@@ -17,8 +17,10 @@ from multicast_harness._internal.workflows.rehearsal.instructions.kernel_state i
     BOND_RESTART_OPTIONS,
     Interface,
     NetworkChange,
+    has_new_mtu,
     started_interfaces,
 )
+from multicast_harness._internal.workflows.rollout.ordering.transients import BOND_RESTART_DEFAULTS
 
 _IF_PRESENT = "2>/dev/null || true"
 _SETTLING = "sleep 3  # networkd configures the links in the background"
@@ -60,6 +62,7 @@ def ifupdown2(change: NetworkChange, _files: Sequence[HostFile]) -> Activation:
         "ifreload -a",
         *(f"ifup {quote(name)}" for name in skipped),
         *_link_settings(change),
+        *_shutdowns(change),
     ]
     return Activation(probe="command -v ifreload", after=after)
 
@@ -101,36 +104,62 @@ def network_manager(change: NetworkChange, files: Sequence[HostFile]) -> Activat
     """Reapply each changed profile, or activate it again if NetworkManager cannot change it in place."""
     profiles = {file.interface: quote(file.path) for file in reversed(change.after.files) if file.interface}
     edited = {file.interface for file in files}
-    known = {file.path for file in change.before.files}
-    restarted = change.recreated | change.restarted_bonds
-    restarted |= {file.interface for file in files if file.path not in known}
-    for name, now in change.new.items():
-        if name not in change.old or now.master != change.old[name].master:
-            restarted.add(name)
-    # A master releases its ports when it is activated again.
-    restarted |= {name for name, now in change.new.items() if now.master in restarted}
+    restarted = _restarted_profiles(change, files)
 
     lines = ["nmcli connection reload"]
     disabled = [profiles[was.name] for was in change.removed if was.name in profiles]
     lines += (f"nmcli connection down filename {path} {_IF_PRESENT}" for path in disabled)
     lines += _deletions(change, ())
     lines += (f"nmcli device delete {quote(name)} {_IF_PRESENT}" for name in sorted(change.recreated))
-    live_bridges = []
+    lines += _bond_resets(change)
+    live_bridges, returning_ports = [], []
     for now in sorted(change.new.values(), key=_profile_rank):
         if now.name not in profiles:
             continue
+        name = quote(now.name)
         up = f"nmcli connection up filename {profiles[now.name]}"
-        reapply = f"nmcli device reapply {quote(now.name)}"
         if now.name in restarted:
             lines.append(up)
+        elif now.master in restarted:
+            is_attached = f"ip link show dev {name} | grep -qF {quote(f' master {now.master} ')}"
+            returning_ports.append(f"{is_attached} || {up}")
         elif now.kind == "bridge" and change.changed_options(now.name) and now.name not in change.opaque:
             # Older versions cannot reapply these options, and a new activation would detach the guests.
             live_bridges.append(now.name)
-            lines += (f"{reapply} {_IF_PRESENT}", *_address_changes(change.previous(now.name), now))
+            lines.append(f"nmcli device reapply {name} {_IF_PRESENT}")
+            lines += _address_changes(change.previous(now.name), now)
         elif now.name in edited:
-            lines.append(f"{reapply} || {up}")
+            lines.append(f"nmcli device reapply {name} || {up}")
+    if returning_ports:
+        lines += ("sleep 2  # the ports usually return by themselves", *returning_ports)
     lines += _link_settings(change, complete=live_bridges)
     return Activation(probe="nmcli general status", after=lines)
+
+
+def _restarted_profiles(change: NetworkChange, files: Sequence[HostFile]) -> set[str]:
+    """Return the interfaces whose profiles NetworkManager must activate from the start."""
+    known = {file.path for file in change.before.files}
+    names = change.recreated | change.restarted_bonds
+    names |= {file.interface for file in files if file.path not in known}
+    for name, now in change.new.items():
+        if name not in change.old or now.master != change.old[name].master:
+            names.add(name)
+    edited_ports = {file.interface for file in files} & change.new.keys()
+    return names | {name for name in edited_ports if change.new[name].master in names}
+
+
+def _bond_resets(change: NetworkChange) -> Iterator[str]:
+    """Yield the commands that restore the default options of bonds, which a new activation leaves alone."""
+    for name in sorted(change.restarted_bonds - change.recreated):
+        changed = change.changed_options(name)
+        defaults = [(key, str(value)) for key, value in BOND_RESTART_DEFAULTS.items()]
+        options = [(key, value) for key, value in defaults if changed.get(key) == value]
+        # The kernel accepts an LACP rate only in that mode.
+        if change.old[name].options["mode"] != "802.3ad":
+            options = [option for option in options if option[0] != "lacp_rate"]
+        if options:
+            yield f"ip link set dev {quote(name)} down"
+            yield f"ip link set dev {quote(name)} type bond {_words(options)}"
 
 
 def guest_guards(change: NetworkChange) -> Iterator[str]:
@@ -162,6 +191,7 @@ def _reload(change: NetworkChange, probe: str, reload: Sequence[str]) -> Activat
         *_withdrawals(change),
         *reload,
         *_link_settings(change, complete=[name for name in kept if change.old[name].kind]),
+        *_shutdowns(change),
     ]
     return Activation(probe=probe, after=after)
 
@@ -179,9 +209,10 @@ def _restart_and_adjust(change: NetworkChange, force: str) -> Activation:
     before = [f"ifdown{force} {quote(name)} || true" for name in declared if name in stopped]
 
     after = [*_deletions(change, change.recreated | change.restarted_bonds), *_withdrawals(change)]
-    for name, now in change.new.items():
+    # A bond comes first, because some versions start it again together with each member.
+    for name, now in sorted(change.new.items(), key=lambda item: item[1].kind != "bond" or item[1].is_ovs):
         if name in started and now.is_declared:
-            after.append(f"ifup{force} {quote(name)}")
+            after.append(f"ifup {quote(name)}")
         elif name in started and now.kind == "vlan":
             link = f"link {quote(now.parent)} name {quote(name)} up"
             after.append(f"ip link add {link} type vlan id {now.vlan} {_IF_PRESENT}")
@@ -193,6 +224,7 @@ def _restart_and_adjust(change: NetworkChange, force: str) -> Activation:
     after += _link_settings(change, complete=adjusted)
     for name in adjusted:
         after += _additions(change.old[name], change.new[name])
+    after += _shutdowns(change)
     return Activation(probe="command -v ifup", before=before, after=after)
 
 
@@ -229,6 +261,14 @@ def _withdrawals(change: NetworkChange) -> Iterator[str]:
         yield from _removals(was, now)
         if was.master and was.master != now.master and not change.has_ovs_master(was):
             yield f"ip link set dev {quote(name)} nomaster {_IF_PRESENT}"
+
+
+def _shutdowns(change: NetworkChange) -> Iterator[str]:
+    """Yield the commands that disable each card which loses its configuration, unless it is in use."""
+    for was in change.removed:
+        if not was.kind:
+            name = quote(was.name)
+            yield f"ls /sys/class/net/{name} | grep -q ^upper_ || ip link set dev {name} down"
 
 
 def _address_changes(was: Interface, now: Interface) -> list[str]:
@@ -274,11 +314,10 @@ def _link_settings(change: NetworkChange, complete: Collection[str] = ()) -> Ite
         if name not in change.old or name in change.recreated:
             continue
         device = f"ip link set dev {quote(name)}"
-        has_mtu = not (now.is_ovs and now.kind == "bond")
         # The members of a Linux bond follow its MTU.
         follows_bond = _is_bond_member(change, now) and not change.has_ovs_master(now)
         is_left = name in complete or not now.has_own_mtu
-        if now.mtu != change.old[name].mtu and is_left and has_mtu and not follows_bond:
+        if has_new_mtu(change.old[name], now) and is_left and not follows_bond:
             yield f"{device} mtu {now.mtu}"
         kinds = (
             (now.kind, change.changed_options(name), now.options),

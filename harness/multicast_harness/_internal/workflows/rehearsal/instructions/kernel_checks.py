@@ -3,12 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.site.hosts import HostRoute
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, vlans
 from multicast_harness._internal.workflows.rehearsal.instructions.files import quote
-from multicast_harness._internal.workflows.rehearsal.instructions.kernel_state import Interface, NetworkChange
+from multicast_harness._internal.workflows.rehearsal.instructions.kernel_state import (
+    Interface,
+    NetworkChange,
+    has_new_mtu,
+)
 
 _FUNCTIONS = (
     r"""has() { text=$1; shift; { echo; "$@"; } 2>&1 | tr -s '\t\n",[]' ' ' | grep -qF " $text "; }""",
@@ -48,8 +53,12 @@ def kernel_checks(change: NetworkChange) -> Iterator[str]:
         else:
             yield from _link_checks(change, was, Interface(name=was.name))
             yield from _address_checks(was, Interface(name=was.name))
+    interrupted = change.with_upper_vlans(change.restarted_bonds)
     for name, now in change.new.items():
         was = change.previous(name)
+        if name in interrupted:
+            # The kernel drops the routes of an interface that goes down.
+            was = replace(was, routes=tuple(route for route in was.routes if route not in now.routes))
         if not (now.is_ovs and now.kind == "bond"):  # Such a bond is not a device of the kernel.
             yield from _link_checks(change, was, now)
             yield from _option_checks(change, now)
@@ -73,7 +82,7 @@ def _link_checks(change: NetworkChange, was: Interface, now: Interface) -> Itera
         yield shows(now.kind, command)
     elif now.name not in change.old and not (now.addresses or now.master):
         yield shows("mtu", f"ip link show dev {quote(now.name)} up")
-    if now.mtu != was.mtu:
+    if has_new_mtu(was, now):
         yield shows(f"mtu {now.mtu}", command)
     if now.master != was.master:
         if now.master and not change.has_ovs_master(now):

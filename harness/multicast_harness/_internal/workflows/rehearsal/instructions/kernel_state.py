@@ -146,6 +146,14 @@ class NetworkChange:
         return any(master is not None and master.is_ovs for master in masters)
 
 
+def has_new_mtu(was: Interface, now: Interface) -> bool:
+    """Return whether the MTU of a device changes. The tools disagree about a bridge that specifies none."""
+    if now.is_ovs and now.kind == "bond":
+        return False
+    is_known = now.kind != "bridge" or now.has_own_mtu or was.has_own_mtu
+    return is_known and now.mtu != was.mtu
+
+
 def _changed(old: Mapping[str, str], new: Mapping[str, str], defaults: Mapping[str, str]) -> dict[str, str]:
     changed = {}
     for key in sorted({*old, *new}):
