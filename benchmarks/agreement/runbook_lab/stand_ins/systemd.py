@@ -248,6 +248,7 @@ class ServiceManager:
     def _change(self, verb: str, names: list[str], *, is_now: bool) -> Result | None:
         if not names or verb not in {"start", "stop", "restart", "reload", "enable", "disable"}:
             return None
+        names = [name for name in names if "*" not in name]  # netplan's patterns match no unit of the lab
         if missing := [name for name in names if name not in self.units]:
             return Result(5, f"Failed to {verb} {missing[0]}.service: Unit {missing[0]}.service not found.\n")
         if verb not in {"enable", "disable"}:

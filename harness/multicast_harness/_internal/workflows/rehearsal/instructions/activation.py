@@ -7,7 +7,7 @@ be repeated after an interrupted attempt.
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from multicast_harness._internal.site.devices import STANDARD_MTU
 from multicast_harness._internal.site.host_files import HostFile
@@ -24,6 +24,8 @@ from multicast_harness._internal.workflows.rollout.ordering.transients import BO
 
 _IF_PRESENT = "2>/dev/null || true"
 _SETTLING = "sleep 3  # networkd configures the links in the background"
+_NETWORKD_RESTART = "systemctl restart systemd-networkd"
+"""After a mere reload, networkd creates a deleted device again with its old parameters."""
 _PROFILE_ORDER = ("bridge", "bond", "")
 """A port needs its master, and all other kinds of interface need their parent."""
 
@@ -58,7 +60,7 @@ def ifupdown2(change: NetworkChange, _files: Sequence[HostFile]) -> Activation:
             skipped.append(name)
     after = [
         *_deletions(change, change.recreated),
-        *_withdrawals(change),
+        *_withdrawals(change, change.old),
         "ifreload -a",
         *(f"ifup {quote(name)}" for name in skipped),
         *_link_settings(change),
@@ -84,20 +86,18 @@ def wicked(change: NetworkChange, _files: Sequence[HostFile]) -> Activation:
 
 def netplan(change: NetworkChange, _files: Sequence[HostFile]) -> Activation:
     """Apply the files of netplan, which neither removes nor changes an existing virtual device."""
-    return _reload(change, "command -v netplan", ["netplan apply", _SETTLING])
+    reload = ["netplan apply", _SETTLING]
+    if change.recreated or change.restarted_bonds:
+        reload.insert(0, f"if systemctl -q is-active systemd-networkd; then {_NETWORKD_RESTART}; fi")
+    commands = _reload(change, "command -v netplan", reload)
+    # An invalid file must stop the step before any address is withdrawn.
+    return replace(commands, after=["netplan generate", *commands.after])
 
 
 def networkd(change: NetworkChange, _files: Sequence[HostFile]) -> Activation:
     """Reload the files of systemd-networkd, which neither removes nor changes an existing virtual device."""
-    rebuilt = change.with_upper_vlans(change.recreated | change.restarted_bonds)
-    # A lower interface creates its VLAN interfaces, and joins its master, only when it is configured.
-    lower = []
-    for name, now in change.new.items():
-        is_parent = any(change.new[upper].parent == name for upper in rebuilt)
-        if name not in rebuilt and (is_parent or now.master in rebuilt):
-            lower.append(quote(name))
-    reconfiguration = [f"networkctl reconfigure {' '.join(lower)}"] if lower else []
-    return _reload(change, "command -v networkctl", ["networkctl reload", *reconfiguration, _SETTLING])
+    reload = _NETWORKD_RESTART if change.recreated or change.restarted_bonds else "networkctl reload"
+    return _reload(change, "systemctl is-active systemd-networkd", [reload, _SETTLING])
 
 
 def network_manager(change: NetworkChange, files: Sequence[HostFile]) -> Activation:
@@ -188,8 +188,10 @@ def _reload(change: NetworkChange, probe: str, reload: Sequence[str]) -> Activat
     kept = change.old.keys() - rebuilt
     after = [
         *_deletions(change, rebuilt),
-        *_withdrawals(change),
+        *_withdrawals(change, change.new),
         *reload,
+        # The daemon would restore the settings of a card for as long as it manages the card.
+        *_withdrawals(change, change.old.keys() - change.new.keys()),
         *_link_settings(change, complete=[name for name in kept if change.old[name].kind]),
         *_shutdowns(change),
     ]
@@ -208,7 +210,10 @@ def _restart_and_adjust(change: NetworkChange, force: str) -> Activation:
     declared = [was.name for was in reversed(change.old.values()) if was.is_declared]
     before = [f"ifdown{force} {quote(name)} || true" for name in declared if name in stopped]
 
-    after = [*_deletions(change, change.recreated | change.restarted_bonds), *_withdrawals(change)]
+    after = [
+        *_deletions(change, change.recreated | change.restarted_bonds),
+        *_withdrawals(change, change.old),
+    ]
     # A bond comes first, because some versions start it again together with each member.
     for name, now in sorted(change.new.items(), key=lambda item: item[1].kind != "bond" or item[1].is_ovs):
         if name in started and now.is_declared:
@@ -252,10 +257,11 @@ def _deletions(change: NetworkChange, rebuilt: Collection[str]) -> Iterator[str]
             yield f"ip link delete dev {quote(was.name)} {_IF_PRESENT}"
 
 
-def _withdrawals(change: NetworkChange) -> Iterator[str]:
-    """Yield the commands that take the old routes, addresses and masters from the remaining interfaces."""
+def _withdrawals(change: NetworkChange, names: Collection[str]) -> Iterator[str]:
+    """Yield the commands that take the old routes, addresses and masters from some interfaces."""
     for name, was in change.old.items():
-        if was.kind and (name not in change.new or name in change.recreated):
+        is_deleted = was.kind and (name not in change.new or name in change.recreated)
+        if is_deleted or name not in names:
             continue
         now = change.new.get(name) or Interface(name=name)
         yield from _removals(was, now)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
@@ -79,7 +80,7 @@ def file_instructions(
 def _block(loading: Loading, installation: Sequence[str]) -> tuple[str, ...]:
     lines = [_SURVIVE_HANGUP]
     if loading.probe:
-        program = loading.probe.removeprefix("command -v ").split()[0]
+        program = re.sub(r"^(?:command -v|systemctl is-active) ", "", loading.probe).split()[0]
         lines.append(
             f'{loading.probe} >/dev/null || {{ echo "this host does not use {program}" >&2; false; }}'
         )

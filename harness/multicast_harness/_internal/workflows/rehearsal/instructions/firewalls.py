@@ -35,7 +35,7 @@ from multicast_harness._internal.workflows.rehearsal.instructions.model import (
     Commands,
     Instructions,
 )
-from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment
+from multicast_harness._internal.workflows.rollout.ordering.proxmox import writing_node
 from multicast_harness._internal.workflows.rollout.ordering.steps import Transition
 
 _PROXMOX_FOLDER, _FIREWALLD_FOLDER = "/etc/pve/", "/etc/firewalld/"
@@ -63,8 +63,7 @@ def firewall_instructions(transition: Transition) -> Instructions:
                 _node_instructions(name, before.firewalls.get(name), after.firewalls.get(name))
             )
         else:
-            quorate = Assessment(before).membership.quorate
-            node = next((node for node in before.setting.nodes if node in quorate), before.setting.nodes[0])
+            node = writing_node(before)
             found = found.then(_node_instructions(node, before.shared_firewall, after.shared_firewall))
     return found
 

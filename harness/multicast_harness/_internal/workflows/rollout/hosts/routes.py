@@ -22,8 +22,14 @@ _ROUTE_ADDRESS = re.compile(r"(?!0\.0\.0\.0)\b\d+(?:\.\d+){3}(?:/\d+)?|\b[\da-f]
 def route_terms(configuration: Configuration) -> Counter[str]:
     """Count the destinations and next hops of a host's routes, whatever the syntax of the routes."""
     terms: Counter[str] = Counter()
+    # A profile can disable only its own default route, for one address family.
+    defaults: Counter[tuple[str, ...]] = Counter()
+    disabled = set()
+    section = ""
     for line in configuration.ledger.lines:
         text = line.text.partition(" #")[0]
+        section = text if text.startswith("[") else section
+        owner = (section, *configuration.ledger.subjects(line)[:1])
         clause = next(iter(configuration.ledger.clauses(line)), None)
         if clause is not None and clause.text.startswith(("Route.Gateway=", "Network.Gateway=")):
             # systemd-networkd has the destination on another line.
@@ -31,11 +37,14 @@ def route_terms(configuration: Configuration) -> Counter[str]:
             terms[f"{destination} via {clause.text.partition('=')[2]}"] += 1
             terms[DEFAULT] += destination == DEFAULT
         elif _NO_DEFAULT_ROUTE.match(text):
-            terms[DEFAULT] -= 1
+            disabled.add(owner)
         elif match := _KEYFILE_GATEWAY.match(text):
-            terms.update((DEFAULT, match["gateway"]))
+            terms[match["gateway"]] += 1
+            defaults[owner] += 1
         elif configuration.ledger.change_impact(line) is Impact.ROUTING:
-            terms.update(_ROUTE_ADDRESS.findall(text) + [DEFAULT] * bool(_DEFAULT_ROUTE.search(text)))
+            terms.update(_ROUTE_ADDRESS.findall(text))
+            defaults[owner] += bool(_DEFAULT_ROUTE.search(text))
+    terms[DEFAULT] += sum(count for owner, count in defaults.items() if owner not in disabled)
     return +terms
 
 
