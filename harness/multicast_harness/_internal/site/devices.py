@@ -426,6 +426,10 @@ class Device(Groups):
     """The static routes and default gateways of a host."""
     zones: dict[str, str] = field(default_factory=dict, compare=False, repr=False)
     """The firewalld zones that the connection profiles of a host specify, by interface."""
+    start_classes: dict[str, set[str]] = field(default_factory=dict, compare=False, repr=False)
+    """The classes in which ifupdown starts each interface of a host, such as "auto" and "hotplug"."""
+    unmanaged: set[str] = field(default_factory=set, compare=False, repr=False)
+    """The interfaces whose ifcfg files exclude NetworkManager."""
     stack_members: set[int] = field(default_factory=set)
     lines: _Lines = field(default_factory=dict, compare=False)
     """The configuration line numbers of the device-wide settings ``mtu``, ``mlag_domain`` and

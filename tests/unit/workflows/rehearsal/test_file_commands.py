@@ -198,3 +198,20 @@ def test_text_survives_a_paste_into_an_interactive_shell(tmp_path):
 
     assert [node.read(change.path) for change in changes] == [change.new for change in changes]
     assert all(line.isprintable() for line in change_lines(changes))
+
+
+def test_notes_show_an_added_block_as_a_whole():
+    block = "  interface {\n    linknumber: %d\n  }\n"
+    old = f"totem {{\n  config_version: 3\n{block % 0}  secauth: on\n}}\n"
+    new = old.replace(": 3", ": 4").replace("  secauth", f"{block % 1}  secauth")
+
+    notes = file_notes(FileChange(path="/etc/corosync/corosync.conf", old=old, new=new))
+
+    assert notes[-3:] == [f"+ {line}" for line in (block % 1).splitlines()]
+
+
+def test_unchanged_comments_are_not_copied():
+    old = OLD.replace("/24", "/24  # canary").replace("#cluster", "#canary")
+    change = FileChange(path=INTERFACES, old=old, new=old.replace("1500", "9000"))
+
+    assert "canary" not in repr((change_lines([change]), file_notes(change), step_file(change)))

@@ -1,6 +1,8 @@
 """The files, activation commands and checks that a runbook prints for the network of a host."""
 
 import pytest
+from multicast_harness._internal.ingest.configs.read import read
+from multicast_harness._internal.workflows.rollout.hosts.routes import DEFAULT, route_terms
 from multicast_harness._internal.workflows.rollout.ordering.differences import network_differs
 from multicast_harness._internal.workflows.rollout.ordering.steps import Action
 from multicast_harness._internal.workflows.rollout.ordering.transients import list_phases
@@ -137,3 +139,28 @@ def test_some_bond_options_restart_the_links(tmp_path, option, restarts):
     new = {INTERFACES: f"{BOND}  bond-{option}\n"}
 
     assert bool(list_phases(host_transition(tmp_path, {INTERFACES: BOND}, new, Action.NETWORK))) is restarts
+
+
+def test_interface_outside_network_manager_uses_the_network_scripts(tmp_path):
+    name, old = "n1/ifcfg-eno1", f"{IFCFG}NM_CONTROLLED=no\n"
+
+    lines = lines_of(network_step(tmp_path, {name: old}, {name: f"{old}MTU=9000\n"}).commands)
+
+    assert "ip link set dev eno1 mtu 9000" in lines
+    assert not any("nmcli" in line for line in lines)
+
+
+def test_hotplug_interface_is_started_although_the_reload_skips_it(tmp_path):
+    old = BRIDGE + CARD.replace("auto", "allow-hotplug")
+
+    found = network_step(tmp_path, {INTERFACES: old}, {INTERFACES: f"{old}  mtu 9000\n"}, "proxmox")
+
+    assert lines_of(found.commands)[-2:] == ["ifreload -a", "ifup eno1"]
+
+
+def test_profile_without_a_default_route_leaves_the_gateway_of_another_profile():
+    routed = PROFILE.replace("/24", "/24,10.0.0.254")
+    unrouted = PROFILE.replace("eno1", "eno2").replace("10.0.0", "10.1.0") + "never-default=true\n"
+
+    assert route_terms(read(routed + unrouted))[DEFAULT] == 1
+    assert route_terms(read(f"{routed}never-default=true\n"))[DEFAULT] == 0

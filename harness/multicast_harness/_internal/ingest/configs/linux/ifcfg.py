@@ -279,6 +279,8 @@ class _Reader:
             case "HWADDR" | "MACADDR" | "LLADDR" | "BRIDGE_MACADDR":
                 fate = mac_address(self._host)
             case "NM_CONTROLLED" | "IPV6INIT":
+                if key == "NM_CONTROLLED" and parse_boolean(value) is False:
+                    self._host.device.unmanaged.add(link.name)
                 fate = self._host.decision.matters_on_change("this setting can disable the configuration")
             case "ONBOOT" | "STARTMODE":
                 if not (value.lower() in _STARTED if key == "STARTMODE" else parse_boolean(value)):

@@ -84,6 +84,7 @@ def read(host: Host, lines: Sequence[Line]) -> None:
         host.decide(aliases[name], LineStatus.NOT_UNDERSTOOD, note=_ALIAS_NOT_STARTED)
     _name_vlans(host)
     _mark_not_started(host, declared, classes)
+    host.device.start_classes = classes
 
 
 def _add_gateways(host: Host, gateways: Sequence[tuple[Line, str, Stanza]]) -> None:

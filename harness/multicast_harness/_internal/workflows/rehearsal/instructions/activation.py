@@ -173,6 +173,7 @@ def guest_guards(change: NetworkChange) -> Iterator[str]:
         if not was.is_ovs:
             listing = f"ip -br link show master {name} 2>/dev/null | sed 's/[@ ].*//'"
         known = "".join(f" -e {quote(port)}" for port in ports or [""])
+        yield "# Stop if a bridge to be removed has a port that no file lists."
         yield f"if {listing} | grep -vxF{known}; then"
         yield f"  echo {quote(f'move the guests on these ports away from {was.name} first')} >&2; false"
         yield "fi"

@@ -84,4 +84,7 @@ def _block(loading: Loading, installation: Sequence[str]) -> tuple[str, ...]:
         lines.append(
             f'{loading.probe} >/dev/null || {{ echo "this host does not use {program}" >&2; false; }}'
         )
-    return *lines, *loading.guards, *installation, *loading.after
+    lines += (*loading.guards, *installation)
+    if loading.after:
+        lines += ("# Activate.", *loading.after)
+    return tuple(lines)

@@ -36,6 +36,7 @@ _FREE_TEXT = re.compile(
 )
 _RULE_FILE = re.compile(r"ip6?tables|nftables|\.nft$")
 _DIGEST_LENGTH = 16
+_CONTEXT_LINES = 2
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -91,6 +92,13 @@ class Line:
     shown: str | None
     is_setting: bool
     has_secret: bool
+
+    @property
+    def has_free_text(self) -> bool:
+        """Whether the line contains a comment or a description. Such text is shown only if it changes."""
+        if not self.is_setting:
+            return bool(self.text.strip())
+        return _without_comment(self.text) != self.text or _FREE_TEXT.search(self.text) is not None
 
 
 class FileText:
@@ -150,17 +158,56 @@ def find_edits(old: FileText, new: FileText) -> list[Edit]:
     """Return the edits that turn the settings of ``old`` into those of ``new``."""
     edits = []
     matcher = SequenceMatcher(None, old.keys, new.keys, autojunk=False)
-    for kind, start, end, new_start, new_end in matcher.get_opcodes():
-        if kind != "equal":
-            edit = Edit(
-                start=start,
-                end=end,
-                added=new.settings[new_start:new_end],
-                old_span=old.span(start, end),
-                new_span=new.span(new_start, new_end),
-            )
-            edits.append(edit)
+    opcodes = matcher.get_opcodes()
+    for index, (kind, start, end, new_start, new_end) in enumerate(opcodes):
+        if kind == "equal":
+            continue
+        # An unchanged setting must remain between two edits.
+        lowest = edits[-1].end + 1 - start if edits else -start
+        highest = opcodes[index + 1][2] - end - 1 if index + 1 < len(opcodes) else 0
+        shift = 0
+        if kind == "insert":
+            shift = _best_shift(new, new_start, new_end, range(lowest, highest + 1))
+        elif kind == "delete":
+            shift = _best_shift(old, start, end, range(lowest, highest + 1))
+        edit = Edit(
+            start=start + shift,
+            end=end + shift,
+            added=new.settings[new_start + shift : new_end + shift],
+            old_span=old.span(start + shift, end + shift),
+            new_span=new.span(new_start + shift, new_end + shift),
+        )
+        edits.append(edit)
     return edits
+
+
+def _best_shift(version: FileText, start: int, end: int, shifts: range) -> int:
+    """Return the distance by which a run of added or removed settings should move to cover a whole block.
+
+    A run can move by one line if its first line equals the line after it, as the braces of two blocks do.
+    """
+    keys, ranks = version.keys, {}
+    for shift in (0, *shifts):
+        low, high = min(shift, 0), max(shift, 0)
+        if keys[start + low : start + high] == keys[end + low : end + high]:
+            first = version.settings[start + shift].text.expandtabs()
+            indentation = len(first) - len(first.lstrip())
+            ranks[shift] = (first.lstrip().startswith(("}", "</")), indentation, abs(shift))
+    return min(ranks, key=ranks.__getitem__)
+
+
+def show_edits(old: FileText, edits: Sequence[Edit]) -> Iterator[str]:
+    """Yield the changed settings as a unified diff does, each after the two preceding settings."""
+    shown_until = 0
+    for edit in edits:
+        first = max(edit.start - _CONTEXT_LINES, shown_until)
+        if first > shown_until:
+            yield "  ..."
+        for line in old.settings[first : edit.start]:
+            yield "  ..." if line.has_secret or line.has_free_text else f"  {line.shown}"
+        yield from (f"- {line.shown}" for line in old.settings[edit.start : edit.end])
+        yield from (f"+ {line.shown}" for line in edit.added)
+        shown_until = edit.end
 
 
 def edit_program(old: FileText, edits: Sequence[Edit]) -> list[str]:

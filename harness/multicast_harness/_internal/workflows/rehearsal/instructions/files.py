@@ -24,6 +24,7 @@ from multicast_harness._internal.workflows.rehearsal.instructions.file_texts imp
     edit_program,
     find_edits,
     print_rule,
+    show_edits,
 )
 from multicast_harness._internal.workflows.rehearsal.instructions.model import StepFile
 
@@ -36,7 +37,7 @@ _IS_INSTALLED = 'cmp -s "$file" $backup/new'
 _DRAFT = "draft=${file%/*}/.mcast-draft"
 """Names a temporary file in the same folder. Daemons and wildcards skip a name that starts with a dot."""
 _DRAFT_OF_TARGET = 'target=$(readlink -f "$file"); draft=${target%/*}/.mcast-draft'
-_MAX_NOTED_LINES = 12
+_MAX_NOTED_LINES = 30
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -99,12 +100,15 @@ def change_lines(changes: Sequence[FileChange], validation: Sequence[str] = ()) 
 
     The commands in ``validation`` run when the backup folders hold the new files, before any is installed.
     """
-    lines = []
+    lines = [
+        "# Stop unless the settings have the expected checksum, or an earlier attempt installed the file."
+    ]
     for change in changes:
-        lines += guard_lines(change)
+        lines += _guard_lines(change)
+    lines.append("# Make a backup, and build the new file. The line numbers skip blank lines and comments.")
     for change in changes:
         lines += _staging_lines(change)
-    lines += validation
+    lines += (*validation, "# Install.")
     for change in changes:
         lines += _commit_lines(change)
     return _without_repeated_selection(lines)
@@ -115,16 +119,16 @@ def undo_lines(changes: Sequence[FileChange], preparation: Sequence[str] = ()) -
 
     The commands in ``preparation`` run when all files have been compared, before any is restored.
     """
-    lines = []
+    lines = ["# Stop unless the file is the one that the step installed, or the previous one."]
     for change in changes:
         lines += _file_guard(change)
-    lines += preparation
+    lines += (*preparation, "# Restore.")
     for change in reversed(changes):
         lines += _rollback_lines(change)
     return _without_repeated_selection(lines)
 
 
-def guard_lines(change: FileChange) -> list[str]:
+def _guard_lines(change: FileChange) -> list[str]:
     """Return the commands that fail unless the host has the old file, or the result of an earlier attempt."""
     lines = _file_guard(change)
     if change.upload:
@@ -134,20 +138,15 @@ def guard_lines(change: FileChange) -> list[str]:
 
 
 def install_lines(change: FileChange) -> list[str]:
-    """Return the commands that back up the file, and then install or remove it. They follow the guard."""
+    """Return the commands that back up the file, and then install or remove it without a comparison."""
     return _without_repeated_selection([*_staging_lines(change), *_commit_lines(change)])
-
-
-def restore_lines(change: FileChange) -> list[str]:
-    """Return the commands that restore the previous file, or that remove an added file."""
-    return undo_lines([change])
 
 
 def check_lines(change: FileChange) -> list[str]:
     """Return the commands that fail unless the host has the new file."""
-    lines = [f"file={quote(change.path)}"]
+    lines = ["# The file must have the new settings.", f"file={quote(change.path)}"]
     if change.new is None:
-        return [*lines, 'test ! -e "$file" ||', _failure("$file still exists")]
+        return [f"file={quote(change.path)}", 'test ! -e "$file" ||', _failure("$file still exists")]
     if change.upload:
         lines.append(f'{_upload_reader(change)} | cmp -s - "$file" ||')
     else:
@@ -165,13 +164,12 @@ def file_notes(change: FileChange) -> list[str]:
         source = _printable(change.source) or "your new file"
         notes.append(f"First copy {source} to {change.upload} on the host, because it may contain a secret.")
     if change.old is None:
-        return [*notes, f"Creates {path} with mode {change.mode:o}."]
-    differences = []
-    for edit in change.edits:
-        differences += (f"- {line.shown}" for line in edit.old_span if line.is_setting)
-        differences += (f"+ {line.shown}" for line in edit.added)
-    notes.append(f"Edits {path}, and keeps the previous file in {change.backup}:")
-    notes += (_printable(" ".join(line.split())) for line in differences[:_MAX_NOTED_LINES])
+        mode = "" if change.path.startswith(_CLUSTER_FILE_SYSTEM) else f" with mode {change.mode:o}"
+        return [*notes, f"Creates {path}{mode}."]
+    mode = "sets mode 600" if change.mode == PRIVATE_MODE else "keeps its mode"
+    notes.append(f"Edits {path}, {mode}, and saves the previous file in {change.backup}:")
+    differences = list(show_edits(change.versions[0], change.edits))
+    notes += (_printable(line.replace("\t", "    ")) for line in differences[:_MAX_NOTED_LINES])
     if len(differences) > _MAX_NOTED_LINES:
         notes.append(f"... and {len(differences) - _MAX_NOTED_LINES} more lines")
     return notes
@@ -189,9 +187,7 @@ def step_file(change: FileChange) -> StepFile:
     """Describe the file for the report and for the folder of the step."""
     old, new = change.versions
     # The host's file may have secrets and comments that a complete copy would lack.
-    is_patch = change.old is not None and any(
-        line.shown != line.text or line.has_secret for line in new.lines
-    )
+    is_patch = change.old is not None and any(line.has_free_text or line.has_secret for line in new.lines)
     if change.new is None:
         content = None
     elif is_patch or change.upload:

@@ -121,6 +121,7 @@ def _rules_by_table(tables: Sequence[Table]) -> dict[tuple[str, str], list[str]]
 def _recorded(command: str, listing: str, record: str) -> tuple[str, list[str]]:
     """Return a command that also records the loaded rules, and the check that compares them."""
     check = [
+        "# The rules must equal those that the step listed after it had loaded the files.",
         f"{listing} | cmp -s - {record} ||",
         '  { echo "the loaded rules are not those of the new files" >&2; false; }',
     ]

@@ -40,7 +40,11 @@ def with_functions(checks: Iterable[str]) -> list[str]:
     if not used:
         return lines
     definitions = [line for line in _FUNCTIONS if line.partition("(")[0] in {"has", *used}]
-    return [*definitions, *lines]
+    return [
+        "# Each test looks for a text in the output of the command that follows the text.",
+        *definitions,
+        *lines,
+    ]
 
 
 def kernel_checks(change: NetworkChange) -> Iterator[str]:

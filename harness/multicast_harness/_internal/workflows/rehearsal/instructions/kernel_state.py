@@ -1,8 +1,11 @@
-"""The interfaces that a host's configuration creates in the kernel, in the vocabulary of iproute2."""
+"""The interfaces that a host's configuration creates in the kernel, in the vocabulary of iproute2.
+
+The ``LinkTable`` of a replica has only the interfaces that carry the cluster's traffic, with stand-ins for
+some of them. A real host needs all interfaces, and the difference between specified and default values.
+"""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
@@ -18,7 +21,6 @@ from multicast_harness._internal.workflows.rollout.line_diff import changed_sett
 from multicast_harness._internal.workflows.rollout.ordering.transients import BOND_RESTART_DEFAULTS
 
 BOND_RESTART_OPTIONS = frozenset({"mode", *BOND_RESTART_DEFAULTS})
-_STARTS = re.compile(r"\s*(auto|allow-\S+)\s")
 _DEFAULTS = {**OPTIONS, "bridge": {**OPTIONS["bridge"], "mcast_snooping": "1"}}
 _REPRESENTED = frozenset(
     {"mtu", "other_addresses", "autostart", "primary", "lacp_rate", *host_options.BRIDGE, *host_options.BOND}
@@ -167,7 +169,7 @@ def active_interfaces(host: Host) -> dict[str, Interface]:
     """Return the interfaces that a host brings up. Each follows the interfaces below it."""
     tops = set(host.tracer.interfaces)
     if host.configuration is not None and "ifupdown" in host.configuration.platform.name:
-        tops = started_interfaces(host, "") | {own.interface for own in host.addresses}
+        tops = started_interfaces(host) | {own.interface for own in host.addresses}
     ordered: dict[str, Interface] = {}
     seen = {"lo", *host.down}
 
@@ -184,16 +186,13 @@ def active_interfaces(host: Host) -> dict[str, Interface]:
     return ordered
 
 
-def started_interfaces(host: Host, keyword: str) -> set[str]:
-    """Return the interfaces that ifupdown starts, with those below them. ``keyword`` selects some lines."""
-    assert host.configuration is not None
-    ledger, network = host.configuration.ledger, host.device.network
+def started_interfaces(host: Host, start_class: str = "") -> set[str]:
+    """Return the interfaces that ifupdown starts in one class or in any, with the interfaces below them."""
+    network = host.device.network
     names: set[str] = set()
-    for line in ledger.lines:
-        match = _STARTS.match(line.text)
-        if match and match[1].endswith(keyword):
-            for name in network.interfaces.keys() & ledger.subjects(line):
-                names.update(lower.name for lower in network.stack(network.interfaces[name]))
+    for name, classes in host.device.start_classes.items():
+        if name in network.interfaces and (start_class in classes or not start_class):
+            names.update(lower.name for lower in network.stack(network.interfaces[name]))
     return names
 
 

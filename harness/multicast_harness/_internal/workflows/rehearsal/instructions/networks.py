@@ -42,7 +42,6 @@ _TOOLS = (
 )
 """The usual tool for each kind of file."""
 _PRIVATE_FILE = re.compile(r"/system-connections/|/netplan/")
-_UNMANAGED = re.compile(r"NM_CONTROLLED=\W?(?:no|false)", re.IGNORECASE)
 
 
 def network_instructions(transition: Transition) -> Instructions:
@@ -133,12 +132,9 @@ def _tool(path: str, change: NetworkChange, state: SiteState) -> activation.Tool
         has_new_syntax = any(host.device.platform.endswith("ifupdown2") for host in hosts)
         if has_new_syntax or (state.setting.is_proxmox and has_vmbr):
             return activation.ifupdown2
-    if "/network-scripts/" in path:
-        settings = (
-            line for host in hosts for file in host.files if file.path == path for line in file.settings
-        )
-        if is_old_system or any(map(_UNMANAGED.match, settings)):
-            return activation.network_scripts
+    # Any interface outside NetworkManager shows that the host has the network scripts.
+    if "/network-scripts/" in path and (is_old_system or any(host.device.unmanaged for host in hosts)):
+        return activation.network_scripts
     return tool
 
 
