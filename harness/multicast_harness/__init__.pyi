@@ -38,7 +38,7 @@ from multicast_harness._internal.workflows.audit.model import AuditResult
 from multicast_harness._internal.workflows.case.run import Case
 from multicast_harness._internal.workflows.fix.result import FixResult
 from multicast_harness._internal.workflows.planned.folder import UnwritableFixError, WrittenFix
-from multicast_harness._internal.workflows.rehearsal.runbook import Rehearsal
+from multicast_harness._internal.workflows.rehearsal.result import Rehearsal
 from multicast_harness._internal.workflows.rollout.report import ChangeReport
 from multicast_harness._internal.workflows.search.loop import Budget
 from multicast_harness._internal.workflows.search.nemesis import Nemesis

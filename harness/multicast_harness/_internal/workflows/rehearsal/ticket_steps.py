@@ -47,7 +47,7 @@ class TicketChange:
 def apply_ticket(site: Site, files: Sequence[CommandFile]) -> list[tuple[Command, Site]]:
     """Return each command that changes a switch, with the site after it. Raises InputFileError."""
     planner = Planner(site)
-    versions = []
+    versions: list[tuple[Command, Site]] = []
     for command in planner.activations(read_change(site, files).commands):
         if len(versions) == MAX_STEPS:
             raise InputFileError(
