@@ -82,3 +82,16 @@ class Node:
 
     def succeeds(self, lines):
         return self.run(lines).returncode == 0
+
+
+def run_isolated(node, script):
+    """Run a script in a new network namespace, and return its output. Every command must succeed."""
+    command = ["unshare", "--user", "--map-root-user", "--net", "bash", "-ec", script]
+    result = subprocess.run(command, cwd=node.root, capture_output=True, text=True, check=False)
+    assert result.returncode == 0, result.stderr
+    return result.stdout
+
+
+def failing(block):
+    """Return a script that succeeds only if a block fails."""
+    return f"set +e\n{block}status=$?; set -e; test $status != 0\n"

@@ -1,11 +1,10 @@
 """The commands that a runbook prints for firewalls. The real tools run them in a network namespace."""
 
-import subprocess
-
 import pytest
 from multicast_harness._internal.workflows.rehearsal.instructions.model import CommandKind
 
-from tests.unit.workflows.rehearsal.host_steps import Node, firewall_step, lines_of
+from tests.unit.workflows.rehearsal.host_steps import Node, failing, firewall_step, lines_of, run_isolated
+from tests.unit.workflows.rehearsal.test_edited_inputs import write_archives
 
 V4, V6, NFT = "n1/etc/iptables/rules.v4", "n1/etc/iptables/rules.v6", "n1/etc/nftables.conf"
 ZONE = "n1/etc/firewalld/zones/public.xml"
@@ -26,13 +25,6 @@ def step(tmp_path, old, new):
 def load_commands(files):
     loaders = {V4: "iptables-restore", V6: "ip6tables-restore", NFT: "nft -f"}
     return "".join(f"{loaders[name]} {name.removeprefix('n1/')}\n" for name in files)
-
-
-def run_isolated(node, script):
-    command = ["unshare", "--user", "--map-root-user", "--net", "bash", "-ec", script]
-    result = subprocess.run(command, cwd=node.root, capture_output=True, text=True, check=False)
-    assert result.returncode == 0, result.stderr
-    return result.stdout
 
 
 def booted(folder, files):
@@ -63,7 +55,7 @@ def test_commands_load_the_new_rules_and_undo_loads_the_old_rules(tmp_path, old,
         node.script(lines_of(part)) for part in (found.commands, found.checks, found.undo)
     )
     only_files = node.script(line for line in lines_of(found.commands) if "/loaded-" not in line)
-    check_fails = f"set +e\n{checks}status=$?; set -e; test $status != 0\n"
+    check_fails = failing(checks)
 
     output = run_isolated(
         node,
@@ -80,7 +72,7 @@ def test_invalid_rules_stop_the_step_before_the_file_is_installed(tmp_path):
     found = step(tmp_path, {NFT: TABLE}, {NFT: TABLE.replace("drop", "jump missing")})
     node, _ = booted(tmp_path / "node", {NFT: TABLE})
 
-    run_isolated(node, f"set +e\n{node.script(lines_of(found.commands))}test $? != 0")
+    run_isolated(node, failing(node.script(lines_of(found.commands))))
 
     assert node.read("/etc/nftables.conf") == TABLE
 
@@ -112,3 +104,14 @@ def test_firewalld_is_asked_for_each_changed_entry_of_a_zone(tmp_path):
 
     assert "shows yes firewall-cmd --zone=public --query-port=5405/udp" in checks
     assert "shows no firewall-cmd --zone=public --query-service=http" in checks
+
+
+def test_edited_file_of_an_archive_is_installed_without_the_listed_tables(tmp_path):
+    write_archives(tmp_path / "old", more={"/etc/iptables/rules.v4": RULES}, listing=RULES + NAT)
+    write_archives(tmp_path / "new", more={"/etc/iptables/rules.v4": MORE_RULES}, listing=RULES + NAT)
+
+    found = firewall_step(tmp_path, {}, {})
+
+    assert not found.obstacles
+    assert [file.content for file in found.commands[0].files] == [MORE_RULES]
+    assert not any("nat" in line.split() for line in lines_of((*found.commands, *found.undo)))

@@ -7,13 +7,21 @@ from multicast_harness._internal.workflows.rollout.ordering.differences import n
 from multicast_harness._internal.workflows.rollout.ordering.steps import Action
 from multicast_harness._internal.workflows.rollout.ordering.transients import list_phases
 
-from tests.unit.workflows.rehearsal.host_steps import host_transition, lines_of, network_step
+from tests.unit.workflows.rehearsal.host_steps import (
+    Node,
+    failing,
+    host_transition,
+    lines_of,
+    network_step,
+    run_isolated,
+)
 
 INTERFACES, PROFILES = "n1/etc/network/interfaces", "n1/etc/NetworkManager/system-connections"
 CARD = "auto eno1\niface eno1 inet static\n  address 10.0.0.1/24\n"
 JUMBO = f"{CARD}  mtu 9000\n"
 BOND = CARD.replace("eno1", "bond0") + "  bond-slaves eno1 eno2\n  bond-mode 802.3ad\n"
 BRIDGE = "auto vmbr1\niface vmbr1 inet manual\n  bridge-ports eno3\n"
+PLAIN_BRIDGE = BRIDGE.replace("vmbr1", "br1")
 VLAN = "auto ring\niface ring inet static\n  address 10.1.0.1/24\n  vlan-raw-device eno3\n  vlan-id 20\n"
 PROFILE = (
     "[connection]\nid=eno1\ntype=ethernet\ninterface-name=eno1\n[ipv4]\nmethod=manual\naddress1=10.0.0.1/24\n"
@@ -96,11 +104,45 @@ def test_vlan_interface_is_deleted_before_its_id_changes(tmp_path):
     assert "shows 'id 30' ip -d link show dev ring" in lines_of(found.checks)
 
 
-def test_ports_of_a_removed_bridge_are_tested_before_any_change(tmp_path):
-    lines = lines_of(network_step(tmp_path, {INTERFACES: CARD + BRIDGE}, {INTERFACES: CARD}).commands)
+def booted(tmp_path, text):
+    """Return a node, and a script that gives it the state of CARD and PLAIN_BRIDGE. Its ifup always fails."""
+    node = Node(tmp_path / "node")
+    node.write("/etc/network/interfaces", text)
+    return node, (
+        "ifup() { false; }; ifdown() { false; }\n"
+        "ip link add br1 up type bridge; ip link add eno3 up master br1 type veth peer name eno1\n"
+        "ip link set eno1 up; ip address add 10.0.0.1/24 dev eno1\n"
+    )
 
-    guard = next(index for index, line in enumerate(lines) if "master vmbr1" in line)
-    assert guard < next(index for index, line in enumerate(lines) if line.startswith("install"))
+
+@pytest.mark.lab
+def test_each_check_passes_only_while_the_kernel_has_the_new_settings(tmp_path):
+    old = CARD + PLAIN_BRIDGE
+    querier = "  post-up echo 1 > /sys/class/net/br1/bridge/multicast_querier\n"
+    new = JUMBO.replace("10.0.0.1", "10.0.0.7") + "  gateway 10.0.0.254\n" + PLAIN_BRIDGE + querier
+    found = network_step(tmp_path, {INTERFACES: old}, {INTERFACES: new})
+    node, boot = booted(tmp_path, old)
+    checks = lines_of(found.checks)
+    functions = [line for line in checks if "() {" in line]
+    tests = [node.script([*functions, line]) for line in checks if line.startswith(("shows ", "lacks "))]
+    all_fail = "".join(map(failing, tests))
+    commands, undo = node.script(lines_of(found.commands)), node.script(lines_of(found.undo))
+
+    run_isolated(node, f"{boot}{all_fail}{commands}{commands}{node.script(checks)}{undo}{all_fail}")
+
+    assert len(tests) == 5
+
+
+@pytest.mark.lab
+def test_bridge_with_a_guest_stops_the_step_before_any_change(tmp_path):
+    found = network_step(tmp_path, {INTERFACES: CARD + PLAIN_BRIDGE}, {INTERFACES: CARD})
+    node, boot = booted(tmp_path, CARD + PLAIN_BRIDGE)
+    commands = node.script(lines_of(found.commands))
+
+    run_isolated(node, f"{boot}ip link add veth100i0 master br1 type veth\n{failing(commands)}")
+    assert node.read("/etc/network/interfaces") == CARD + PLAIN_BRIDGE
+
+    assert "br1" not in run_isolated(node, f"{boot}{commands}ip link show")
 
 
 def test_changed_hosts_file_is_installed(tmp_path):
@@ -164,3 +206,14 @@ def test_profile_without_a_default_route_leaves_the_gateway_of_another_profile()
 
     assert route_terms(read(routed + unrouted))[DEFAULT] == 1
     assert route_terms(read(f"{routed}never-default=true\n"))[DEFAULT] == 0
+
+
+def test_included_file_of_a_pvereport_is_edited_in_its_own_place(tmp_path):
+    def report(text):
+        head = "==== general system info ====\n\n# hostname\nn1\n\n==== info about network ====\n\n"
+        main = f"# cat /etc/network/interfaces\n{BRIDGE}source /etc/network/interfaces.d/*\n\n"
+        return {"report.txt": f"{head}{main}# cat /etc/network/interfaces.d/ring\n{text}\n"}
+
+    found = network_step(tmp_path, report(CARD), report(JUMBO))
+
+    assert installed(found) == [("/etc/network/interfaces.d/ring", 0o644)]

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.firewall import AddressSet
-from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.ingest.bundles import Member, MemberKind
 from multicast_harness._internal.ingest.bundles.service_files import PROXMOX_FILE, all_files, firewalld_item
 from multicast_harness._internal.ingest.configs.linux.firewalld_files import ConfigFile
 from multicast_harness._internal.ingest.configs.linux.proxmox_files import Scope, parse_firewall_file
@@ -123,8 +123,10 @@ class SiteFirewalls:
             (found.unread if found else self._unassigned).append(_assume(folder, reason))
         elif found is None:
             return
-        elif _RULE_FILE.search(path):
-            found.collected_files.append(member)
+        elif _RULE_FILE.search(path) and member.kind is not MemberKind.OUTPUT:
+            # An edited file stands for the listing of its rules, and must not be counted twice.
+            if member.name not in {edited.name for edited in self._site.edited_rule_files}:
+                found.collected_files.append(member)
         elif member.command.startswith((IPTABLES, NFT)):
             found.listed_tools.add(NFT if member.command.startswith(NFT) else IPTABLES)
         elif member.command == "ipset save":

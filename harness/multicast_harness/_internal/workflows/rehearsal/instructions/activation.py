@@ -159,7 +159,7 @@ def _bond_resets(change: NetworkChange) -> Iterator[str]:
             options = [option for option in options if option[0] != "lacp_rate"]
         if options:
             yield f"ip link set dev {quote(name)} down"
-            yield f"ip link set dev {quote(name)} type bond {_words(options)}"
+            yield f"ip link set dev {quote(name)} type bond {_words(options)} {_IF_PRESENT}"
 
 
 def guest_guards(change: NetworkChange) -> Iterator[str]:
