@@ -110,7 +110,13 @@ def test_a_setting_that_permits_split_brain_fails(check):
 
 
 def test_a_tie_breaker_passes(check):
-    assert check(cluster(), cluster(quorum="auto_tie_breaker: 1")).status == "passed"
+    votes = (1, 1, 1, 1)
+
+    assert check(weighted(*votes), weighted(*votes, quorum="auto_tie_breaker: 1")).status == "passed"
+
+
+def test_a_tie_breaker_for_two_nodes_is_unverified_because_its_restart_loses_quorum(check):
+    assert check(cluster(), cluster(quorum="auto_tie_breaker: 1")).status == "unverified"
 
 
 def test_a_switch_port_that_cuts_off_the_quorum_device_fails(check):

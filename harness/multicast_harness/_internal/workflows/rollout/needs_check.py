@@ -221,6 +221,8 @@ class NeedsCheck:
             settings := list(fixed_changes(self._old_config, self._new_config))
         ):
             claim = f"a rolling restart splits the cluster, because of the new {settings[0]}"
+            if Assessment(order.transitions[-1].after).membership.is_whole:
+                claim = f"the new {settings[0]} needs a restart of corosync on each node"
         return Unverified(file=file, reason=f'{claim}; after "{last.text}", {order.harm}; {_REHEARSE}')
 
 
