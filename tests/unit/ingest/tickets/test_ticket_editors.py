@@ -402,3 +402,38 @@ def test_routeros_references_follow_a_renamed_or_removed_interface():
 )
 def test_uncertain_routeros_command_is_reported(command):
     assert f"?{command}" in apply(routeros(), command)
+
+
+@pytest.mark.parametrize(
+    ("make", "commands"),
+    [
+        (cisco, "int gi1/0/3; channel-group 1 mode on"),
+        (cisco, "ip access-list extended ring; 30 permit udp any any"),
+        (cisco, "ip access-list resequence missing 10 10"),
+        (routeros, "/interface bonding add name=bond9 slaves=ether2"),
+        (routeros, "/interface bridge vlan add bridge=br0 vlan-ids=45"),
+        (routeros, '/interface bridge set br0 comment="costs $5"'),
+    ],
+)
+def test_command_that_a_device_rejects_is_not_applied(make, commands):
+    assert apply(make(), commands) == {f"?{commands.split('; ')[-1]}"}
+
+
+def test_numbered_list_is_edited_in_place_after_a_resequence():
+    editor = cisco("access-list 120 permit udp any any\naccess-list 120 deny ip any any\n")
+
+    changes = apply(
+        editor, "ip access-list resequence 120 10 10; ip access-list extended 120; 15 permit tcp any any"
+    )
+
+    assert changes == {"+access-list 120 permit tcp any any"}
+    assert [text.split()[2] for text, _ in editor.lines()[1:]] == ["udp", "tcp", "ip"]
+
+
+def test_priority_changes_only_for_the_named_vlans():
+    editor = cisco("spanning-tree vlan 7-9 priority 4096\n")
+
+    assert apply(editor, "no spanning-tree vlan 8 priority") == {
+        "-spanning-tree vlan 7-9 priority 4096",
+        "+spanning-tree vlan 7,9 priority 4096",
+    }

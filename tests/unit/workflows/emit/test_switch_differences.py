@@ -163,7 +163,7 @@ def test_change_has_the_documented_commands(platform, old, new, expected):
 def test_line_that_cannot_be_pasted_is_referred_to_by_its_place(platform, base, line):
     found = change(platform, base, f"{base}; {line}")
 
-    assert found.commands.lines == ()
+    assert commands(found.commands) == ""
     (sentence,) = found.commands.manual
     assert "new:2" in sentence
     checks = list_checks(parse(platform, base), parse(platform, f"{base}; {line}"))
@@ -180,6 +180,13 @@ def test_default_that_an_export_does_not_show_is_restored_by_hand():
     assert len(found.commands.lines) == 1
     assert found.undo.lines == ()
     assert "l2mtu" in found.undo.manual[0]
+
+
+def test_junos_commits_once_after_a_manual_edit():
+    found = change("junos-els", "set vlans a vlan-id 7", "set vlans a vlan-id 8; set snmp community Canary42")
+
+    assert found.commands.lines == ("configure private", "set vlans a vlan-id 8")
+    assert found.commands.closing == ("commit and-quit",)
 
 
 def test_item_number_is_never_used():

@@ -99,8 +99,8 @@ def assert_leads_to_new_and_back(runbook, old, new):
     commands, undo = [], []
     for step in switch_steps(runbook):
         assert lines_of(step.commands), step.text
-        commands += [line for block in step.commands for line in block.lines]
-        undo[:0] = [line for block in step.instructions.undo for line in block.lines]
+        commands += lines_of(step.commands)
+        undo[:0] = lines_of(step.instructions.undo)
     assert verify_commands(read(old), commands, undo, read(new)).problems == ()
 
 

@@ -64,6 +64,8 @@ class CiscoDialect(Dialect[CiscoEditor]):
     """Commands that take effect line by line."""
 
     orders = 3
+    opening = ("configure terminal",)
+    closing = ("end",)
 
     def open(self, lines: Sequence[Line], other: Sequence[Line] = ()) -> CiscoEditor:
         """Return an editor that also knows the ports and modes in the lines of another version."""
@@ -79,12 +81,19 @@ class CiscoDialect(Dialect[CiscoEditor]):
         for block in editor.entries:
             for entry in block.children:
                 if entry.text.startswith(ALLOWED) and (listed := vlans(entry.text.removeprefix(ALLOWED))):
-                    entry.text = f"{ALLOWED} {format_ranges(listed)}"
+                    entry.text = f"{ALLOWED} {self._format_vlans(listed)}"
                 # IOS derives the number of a remark from the entry after it.
                 if self.platform == IOS and is_access_list(block.text) and is_remark(entry.text):
                     entry.text = split_sequence(entry.text)[1]
         for name in configuration.device.lags:
             self._complete_lag(editor, f"interface {name}")
+
+    def _format_vlans(self, numbers: Sequence[int]) -> str:
+        """Format a list as the device saves it. IOS does not join two consecutive VLANs into a range."""
+        ranges = format_ranges(numbers).split(",")
+        if self.platform == IOS:
+            ranges = [part.replace("-", ",") if len(vlans(part) or ()) == 2 else part for part in ranges]
+        return ",".join(ranges)
 
     def _complete_lag(self, editor: CiscoEditor, header: str) -> None:
         """Add the block of a port channel and the lines of its members, which a written file may omit."""
@@ -196,10 +205,6 @@ class CiscoDialect(Dialect[CiscoEditor]):
             if edit.text:
                 lines.append(" " * len(modes) + edit.text)
         return lines
-
-    def session(self, edits: Sequence[Edit]) -> list[str]:
-        """Return the lines that enter some edits at the privileged prompt."""
-        return ["configure terminal", *self.render(edits), "end"]
 
 
 def _is_implied(editor: CiscoEditor, text: str) -> bool:

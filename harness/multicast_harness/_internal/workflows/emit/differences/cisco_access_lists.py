@@ -121,7 +121,7 @@ def _saved_number(entry: Entry | None) -> int:
 
 def _use_saved_numbers(rows: Sequence[_Row]) -> bool:
     """Give each row the number from its file. Return False if a number is missing, changes or is reused."""
-    numbers = []
+    numbers: list[int] = []
     for row in rows:
         own = {_saved_number(entry) for entry in (row.old, row.new) if entry}
         if len(own) > 1 or 0 in own:

@@ -22,6 +22,7 @@ _RESET_WITHOUT_VALUE = re.compile(
     r"|switchport (?:mode|(?:access|voice|trunk native|trunk allowed) vlan|trunk encapsulation)"
     r"|spanning-tree (?:mode|portfast|bpduguard|bpdufilter|guard|link-type|port type)|vtp mode|mlag"
     r"|storm-control \S+ level|system (?:mtu.*|jumbomtu)|snmp-server (?:location|contact)"
+    r"|.* snooping .*querier (?:address|version|query-interval|max-response-time)"
 )
 """Matches the settings whose ``no`` form takes no value. Other ``no`` commands repeat the whole line."""
 _NXOS_EXPLICIT = frozenset({"no shutdown", "switchport"})

@@ -36,12 +36,19 @@ _ORDERED = re.compile(r"term|rule|policy|apply-groups|(?:in|out)put-list|import|
 """Matches the keywords of the lists whose order matters."""
 _DESCRIPTION = re.compile(r"(?P<command>.*?) description(?: (?P<text>.*))?")
 _KNOWN = re.compile(r"\w+ (?:interfaces|vlans|firewall|protocols (?:[rmv]?stp|\w+-snooping)) ")
+_ROUTING_POLICY = re.compile(r"\w+ (?:policy-options|routing-options) ")
 _DEFINITIONS = ("filter", "policer", "prefix-list", "storm-control-profiles")
 _DEVICE_COUNT = ("chassis", "aggregated-devices", "ethernet", "device-count")
 
 
 class JunosDialect(Dialect[JunosEditor]):
-    """Commands that take effect together, at one commit."""
+    """Commands that take effect together, at one commit.
+
+    The commit of a private session cannot include the changes of another user.
+    """
+
+    opening = ("configure private",)
+    closing = ("commit and-quit",)
 
     def open(self, lines: Sequence[Line], other: Sequence[Line] = ()) -> JunosEditor:
         """Return an editor that also knows the ports in the lines of another version."""
@@ -80,6 +87,8 @@ class JunosDialect(Dialect[JunosEditor]):
         (text,) = setting
         match = _DESCRIPTION.fullmatch(text)
         command, description = (match["command"], match["text"] or "") if match else (text, "")
+        if _ROUTING_POLICY.match(command):
+            command = command.replace(" community ", " ")  # A BGP community is not a secret.
         if has_secret(command, description, is_known=_KNOWN.match(text) is not None):
             return SECRET
         # The parser abbreviates a string of several lines to "...".
@@ -132,10 +141,6 @@ class JunosDialect(Dialect[JunosEditor]):
             if path not in old:
                 draft.add(f"deactivate {format_path(_marked_path(path))}", entry)
         return draft.edits
-
-    def session(self, edits: Sequence[Edit]) -> list[str]:
-        """Return a private session, whose commit cannot include the changes of another user."""
-        return ["configure private", *self.render(edits), "commit and-quit"]
 
 
 def _statements(editor: JunosEditor) -> list[Statement]:

@@ -77,12 +77,14 @@ class Edit:
 class Script:
     """The commands for one direction of a change.
 
-    The operator reads ``notes``, pastes ``lines``, and then follows the sentences in ``manual``. ``entered``
-    holds all commands that this enters, including their secrets, and must never be printed.
+    The operator reads ``notes``, pastes ``lines``, follows the sentences in ``manual``, and pastes
+    ``closing``. Without manual edits, ``lines`` is complete. ``entered`` holds all commands that this enters,
+    including their secrets, and must never be printed.
     """
 
     lines: tuple[str, ...] = ()
     manual: tuple[str, ...] = ()
+    closing: tuple[str, ...] = ()
     notes: tuple[str, ...] = ()
     entered: tuple[str, ...] = field(default=(), repr=False)
 
@@ -91,6 +93,10 @@ class Dialect(ABC, Generic[_E]):
     """The commands of a platform family. ``orders`` is the number of orders in which it can write them."""
 
     orders = 1
+    opening: tuple[str, ...] = ()
+    """The commands that enter configuration mode."""
+    closing: tuple[str, ...] = ()
+    """The commands that make the changes take effect, and leave configuration mode."""
 
     def __init__(self, platform: str, data_name: str) -> None:
         self.platform = platform
@@ -127,10 +133,6 @@ class Dialect(ABC, Generic[_E]):
     def render(self, edits: Sequence[Edit]) -> list[str]:
         """Return the lines that enter some edits in configuration mode."""
         return [edit.text for edit in edits]
-
-    def session(self, edits: Sequence[Edit]) -> list[str]:
-        """Return the lines that enter some edits after the login, and make them take effect."""
-        return self.render(edits)
 
 
 class Draft(Generic[_E]):

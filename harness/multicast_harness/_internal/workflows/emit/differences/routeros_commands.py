@@ -21,9 +21,9 @@ from multicast_harness._internal.ingest.tickets.routeros import (
 from multicast_harness._internal.workflows.emit.differences.model import Draft, Edit, UnwritableError
 from multicast_harness._internal.workflows.emit.differences.routeros_items import (
     BRIDGES,
-    KEYS,
     comparable,
     default,
+    identifying_keys,
     identity,
     pair_items,
     properties,
@@ -33,6 +33,8 @@ from multicast_harness._internal.workflows.emit.differences.routeros_items impor
 _INTERFACE_MENUS = (BRIDGES, "interface ethernet", BONDS, "interface vlan", "interface list")
 """The menus whose items other items refer to, in the order in which they are created."""
 _HAS_DYNAMIC_ITEMS = re.compile(r"interface bridge vlan|ip(?:v6)? (?:address|route|firewall .*)")
+_CAN_OVERLAP = re.compile(r"ip(?:v6)? (?:address|route|pool|firewall address-list)|interface list member")
+"""Matches the menus in which an item is added before the item that it replaces is removed."""
 _SEARCHABLE = re.compile(r'"?[^",\\]+"?')
 
 
@@ -54,8 +56,12 @@ class CommandWriter:
         for menu in menus[len(_INTERFACE_MENUS) + 2 :]:
             if RULE_MENU.fullmatch(menu):
                 self._write_rules(menu)
-            else:
-                self._write_items(menu, self._target.items(menu))
+                continue
+            # A new item, such as a DHCP server, may conflict with the item that it replaces.
+            if not _CAN_OVERLAP.fullmatch(menu):
+                for item in self._obsolete(menu):
+                    self._remove(item)
+            self._write_items(menu, self._target.items(menu))
         for menu in reversed(menus):
             for item in self._obsolete(menu):
                 self._remove(item)
@@ -148,6 +154,8 @@ class CommandWriter:
         return [item for item in present if item not in kept]
 
     def _add(self, item: Item, position: str = "") -> None:
+        if any(name.startswith("*") for key in item.values for name in listed(item, key) if key != "comment"):
+            raise UnwritableError(f"an item of /{item.menu} refers to an item that has been deleted")
         self._draft.add(f"/{item.menu} {item.head} {_format(properties(item))}{position}", item)
 
     def _remove(self, item: Item) -> None:
@@ -196,8 +204,8 @@ class CommandWriter:
                 # Without quotes, a search compares an address or a protocol as a value of another type.
                 is_bare = value.startswith('"') or value.isdecimal() or value in {"yes", "no"}
                 conditions[key] = f"{key}={value}" if is_bare else f'{key}="{value}"'
-        for keys in (KEYS.get(item.menu, ("name",)), ("comment",)):
-            if all(key in conditions for key in keys):
+        for keys in (identifying_keys(item), ("comment",)):
+            if keys and all(key in conditions for key in keys):
                 yield [conditions[key] for key in keys]
         if item.menu == BRIDGE_VLANS and "bridge" in conditions:
             # An item with several VLANs can be described as the one that has none of the other VLANs.

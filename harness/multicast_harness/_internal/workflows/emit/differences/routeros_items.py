@@ -19,8 +19,6 @@ from multicast_harness._internal.ingest.tickets.routeros import (
 from multicast_harness._internal.site.vlan_ranges import format_ranges
 
 BRIDGES = "interface bridge"
-KEYS = {**UNIQUE, "ip address": ("address",), "interface list member": ("list", "interface")}
-"""The properties that identify the items of the menus in which they have no name."""
 _MENU_DEFAULTS = {
     BRIDGES: (
         "mtu=auto protocol-mode=rstp priority=0x8000 auto-mac=yes arp=enabled igmp-version=2 "
@@ -109,15 +107,21 @@ def without_names(item: Item, names: Sequence[str]) -> Item:
     return replace(item, values=values, origin=0)
 
 
+def identifying_keys(item: Item) -> tuple[str, ...]:
+    """Return the properties in which an item must differ from all others of its menu, if they are known."""
+    for keys in (UNIQUE.get(item.menu, ("name",)), ("list", "interface"), ("list", "address"), ("address",)):
+        if all(map(item.get, keys)):
+            return keys
+    return ()
+
+
 def identity(item: Item) -> tuple[str, ...]:
     """Return the values that an item keeps when it changes. For an item without a name, these are all."""
     if not item.is_added:
         return "set", *item.identity.values()
     values = comparable(item)
-    keys = KEYS.get(item.menu, ("name",))
-    if not all(key in values for key in keys):
-        keys = tuple(key for key in values if key not in {"comment", "disabled"})
-    return "add", *(f"{key}={values[key]}" for key in keys)
+    keys = identifying_keys(item) or [key for key in values if key not in {"comment", "disabled"}]
+    return "add", *(f"{key}={values.get(key)}" for key in keys)
 
 
 def pair_items(old: Sequence[Item], new: Sequence[Item]) -> dict[Item, Item]:

@@ -9,7 +9,7 @@ from functools import lru_cache
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.tickets.editor import Command, Editor
-from multicast_harness._internal.site.devices import Device, Feature, Port
+from multicast_harness._internal.site.devices import Device, Feature, Port, RoutedInterface, Settings
 from multicast_harness._internal.site.switchports import switchports
 from multicast_harness._internal.workflows.emit.differences.model import Script, Section, Setting, Version
 from multicast_harness._internal.workflows.emit.differences.versions import (
@@ -167,11 +167,16 @@ def _forwarding(device: Device, ports: Sequence[str]) -> dict[str, object]:
     omitted = {name: Port(name=name) for name in ports if name not in device.lags}
     resolved = switchports(replace(device, ports=omitted | device.ports))
     for name, port in resolved.items():
-        parts[name] = replace(port, description="", members=sorted(port.members), speed=None)
+        settings = _sorted_lists(port.settings)
+        parts[name] = replace(
+            port, description="", members=sorted(port.members), speed=None, settings=settings
+        )
     for name, interface in device.routed.items():
-        parts[f"the interface {name}"] = replace(interface, description="")
-    for interface_or_port in (*resolved.values(), *device.routed.values()):
-        for name in filter(None, (interface_or_port.acl_in, interface_or_port.acl_out)):
+        if interface.vlan is not None or replace(interface, description="") != RoutedInterface(name=name):
+            parts[f"the interface {name}"] = replace(interface, description="")
+    filtered: list[Port | RoutedInterface] = [*resolved.values(), *device.routed.values()]
+    for each in filtered:
+        for name in filter(None, (each.acl_in, each.acl_out)):
             parts[f"the access list {name}"] = device.acls.get(name)
     for number, vlan in device.vlans.items():
         if number != 1 or vlan.is_down:
@@ -190,13 +195,21 @@ def _forwarding(device: Device, ports: Sequence[str]) -> dict[str, object]:
     return parts
 
 
+def _sorted_lists(settings: Settings) -> Settings:
+    """Sort the values that list trunk groups or router ports, which follow the order of the lines."""
+    ordered = dict(settings)
+    for key in ordered.keys() & {"trunk_groups", "router_ports"}:
+        ordered[key] = " ".join(sorted(str(ordered[key]).replace(",", " ").split()))
+    return ordered
+
+
 def _effective(feature: Feature) -> Feature:
     """Return a feature without the settings of VLANs that only repeat the global settings."""
-    inherited = Feature(state=feature.state.as_default, settings=feature.settings)
+    inherited = Feature(state=feature.state.as_default, settings=_sorted_lists(feature.settings))
     vlans = {}
     for vlan in feature.vlans:
         own = feature.in_vlan(vlan)
-        own = replace(own, state=own.state.as_default)
+        own = replace(own, state=own.state.as_default, settings=_sorted_lists(own.settings))
         if own != inherited:
             vlans[vlan] = own
     return replace(inherited, vlans=vlans)

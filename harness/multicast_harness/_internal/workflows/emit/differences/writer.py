@@ -74,14 +74,20 @@ def _write(old: Version, new: Version, order: int) -> Script | str:
 
     printed = [edit for edit in edits if not edit.manual]
     manual = [edit for edit in edits if edit.manual]
-    lines = dialect.session(printed) if printed else []
-    entered = [*lines, *dialect.session(manual)] if manual else lines
+    lines: list[str] = []
+    closing: list[str] = []
+    if edits:
+        lines = [*dialect.opening, *dialect.render(printed)]
+        # Manual edits belong to the same session, so that Junos commits the whole change at once.
+        (closing if manual else lines).extend(dialect.closing)
+    entered = [*lines, *dialect.render(manual), *closing]
     if reason := replay(old, new, entered):
         return reason
     sentences = [*(edit.manual for edit in manual), *_changed_free_text(old, new)]
     return Script(
         lines=tuple(lines),
         manual=tuple(dict.fromkeys(sentences)),
+        closing=tuple(closing),
         notes=tuple(draft.notes),
         entered=tuple(entered),
     )

@@ -24,7 +24,7 @@ from multicast_harness._internal.workflows.rollout.ordering.switch_commands impo
 from multicast_harness._internal.workflows.rollout.ordering.switch_settings import settings_to_change
 
 _ACCESS_LIST_NOTE = "Ignore the sequence numbers and the counters. The switch may print ports by their names."
-_VLAN_LIST_NOTE = "The switch may print a list of VLANs with other ranges, or on several lines."
+_VLAN_LIST_NOTE = "The switch may print a long list of VLANs on several lines."
 
 
 def switch_instructions(transition: Transition) -> Instructions:
@@ -87,6 +87,8 @@ def _change(name: str, before: SiteState, after: SiteState) -> Iterator[Commands
         sentences = ["Enter no commands, because this step changes no line of the configuration."]
     if sentences:
         yield _manual(name, *sentences, notes=notes)
+    if script.closing:
+        yield Commands((name,), script.closing, CommandKind.SWITCH)
     if chosen.needs_restart:
         yield from _save(name, new)
         note = "The new MTU takes effect only after a restart. Confirm the prompt, and wait for the switch."
@@ -119,6 +121,8 @@ def _checks(name: str, old: Switch | None, new: Switch | None) -> Iterator[Comma
             notes.append(_ACCESS_LIST_NOTE)
         if any("," in line and " vlan " in line for line in check.expected if line[0] != "/"):
             notes.append(_VLAN_LIST_NOTE)
+        if any("," in line and line[0] == "/" for line in (*check.expected, *check.unexpected)):
+            notes.append("The switch may list the interfaces in another order.")
         yield Commands(
             (name,),
             (check.command,),

@@ -175,5 +175,7 @@ def _losses(assessment: Assessment) -> set[_Loss]:
     for name, need in assessment.needs.items():
         if need.health is Health.BROKEN:
             pairs = [pair for pair, health in need.pairs.items() if health is Health.BROKEN]
-            losses.update((name, pair) for pair in pairs or [None])
+            losses.update((name, pair) for pair in pairs)
+            if not pairs:
+                losses.add((name, None))
     return losses
