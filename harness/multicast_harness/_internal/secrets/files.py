@@ -12,7 +12,6 @@ from pathlib import PurePosixPath
 
 from multicast_harness._internal.secrets.keywords import (
     HIDDEN,
-    HIDDEN_IN_XML,
     hide_from,
 )
 from multicast_harness._internal.secrets.outputs import redact_rules
@@ -72,11 +71,13 @@ _RULE_COMMENT = re.compile(r"""(?:"(?:[^"\\]|\\.)*+"|[^"#])*+#+""")
 """Matches a line up to the start of its comment."""
 _INTERPRETER = re.compile(r"#! ?/[\w/]+ -f")
 _XML_FREE_TEXT = re.compile(
-    r"""(?P<start><!--|<(?:short|description|rule [^<>]*chain=[^<>]*|passthrough[^<>]*)>|\bprefix=["'])"""
-    r"""(?P<text>(?<=<!--).*?(?=-->|\Z)|(?<=>)[^<]*+|(?<=")[^"]*+|(?<=')[^']*+)""",
+    r"(?P<start><!--|<(?:short|description|rule [^<>]*chain=[^<>]*|passthrough[^<>]*)>)"
+    r"(?P<text>(?<=<!--).*?(?=-->|\Z)|(?:<!\[CDATA\[.*?\]\]>|[^<])*+)",
     re.DOTALL,
 )
-"""Matches a comment, a description, the arguments of a direct rule, or a log prefix."""
+"""Matches a comment, a description, or the arguments of a direct rule."""
+_XML_PREFIX = re.compile(r"""\bprefix\s*=\s*(?:"[^"]*"|'[^']*')(?P<rest>[^<>]*>)""")
+"""Matches a log prefix, and the rest of its tag."""
 _CEPH_VALUE = r"""[\w\s.,:/"'\[\]\\-]*"""
 _CEPH_LINE = re.compile(
     r"\s*\[[\w.-]+\]|\s*(?:(?:public|cluster)[ _-](?:network|addrv?)|mon[ _-](?:host|addr)|ms[ _-][\w -]+?)"
@@ -182,7 +183,7 @@ _FIREWALLD_FILES = ("zones/*", "services/*", "ipsets/*", "policies/*", "direct")
 
 def _redact_rule_file(text: str) -> str:
     """Hide the comments, payload patterns and log prefixes in a file of iptables or nftables rules."""
-    lines = []
+    lines: list[str] = []
     for line in redact_rules(text).split("\n"):
         comment = _RULE_COMMENT.match(line)
         is_interpreter = not lines and _INTERPRETER.fullmatch(line)
@@ -194,10 +195,11 @@ def _redact_firewalld_file(text: str) -> str:
     """Hide the descriptions, comments and log prefixes in an XML file of firewalld."""
 
     def hide(match: re.Match[str]) -> str:
-        lines = (HIDDEN_IN_XML if line.strip() else line for line in match["text"].split("\n"))
+        lines = (f"<![CDATA[{HIDDEN}]]>" if line.strip() else line for line in match["text"].split("\n"))
         return match["start"] + "\n".join(lines)
 
-    return _XML_FREE_TEXT.sub(hide, text)
+    # An attribute cannot contain the marker, so a comment marks its line.
+    return _XML_PREFIX.sub(rf'prefix=""\g<rest><!--{HIDDEN}-->', _XML_FREE_TEXT.sub(hide, text))
 
 
 def _redact_ceph(text: str) -> str:

@@ -6,7 +6,6 @@ import re
 from functools import lru_cache
 
 HIDDEN = "<hidden>"
-HIDDEN_IN_XML = "&lt;hidden&gt;"
 MAX_FILE_LINE = 4000
 WORD = re.compile(r"[A-Za-z][A-Za-z0-9_.-]*")
 _WORD_PARTS = re.compile(r"[A-Z]?[a-z0-9]+|[A-Z0-9]+(?![a-z])")

@@ -3,6 +3,7 @@
 from pathlib import Path
 
 import pytest
+from multicast_harness._internal.ingest.configs.linux.firewalld_files import ConfigFile, find_syntax_error
 from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.secrets import redact_file
 from multicast_harness._internal.site.changes import FilePatch, HostCommands, ManualEdit, SiteChange, SiteEdit
@@ -214,5 +215,9 @@ def test_patch_survives_formatting(new: str) -> None:
 def test_collected_firewall_files_keep_their_lines_but_no_free_text(path: str, text: str) -> None:
     redacted = redact_file(path, text)
     assert "hunter2" not in redacted
-    assert redacted.count("\n") == text.count("\n")
+    # The steps of a runbook recognise the lines that differ from the node's file by this marker.
+    for before, after in zip(text.split("\n"), redacted.split("\n"), strict=True):
+        assert before == after or "<hidden>" in after
+    if path.endswith(".xml"):
+        assert find_syntax_error(ConfigFile("zones/a.xml", path, redacted)) is None
     assert redacted.lower().count("accept") == text.lower().count("accept")

@@ -32,6 +32,15 @@ from multicast_harness._internal.workflows.rollout.snapshot_files import read_sn
 LAYOUTS = Path(__file__).parents[4] / "benchmarks/layouts"
 PORT = "GigabitEthernet1/0/8"
 ACCESS = " description pve2 eno3\n switchport access vlan 50\n"
+NFT = """table inet filter {
+	chain input {
+		type filter hook input priority filter; policy accept;
+		udp dport 5405 drop
+	}
+}
+"""
+IPTABLES = "*filter\n:INPUT ACCEPT [0:0]\n-A INPUT -p udp --dport 5405 -j DROP\nCOMMIT\n"
+ZONE = '<zone>\n  <service name="ssh"/>\n  <port port="8006" protocol="tcp"/>\n</zone>\n'
 ENABLE = SwitchCommands(
     device="cat1",
     commands=(f"interface {PORT}", " no shutdown"),
@@ -176,3 +185,46 @@ def test_fix_of_a_scenario_needs_its_unchanged_originals(capsys: pytest.CaptureF
     change = find_fix(load_scenario("site.scenario.yaml")).change
     assert change.edits[0].status is CommandStatus.UNTESTED
     assert "old has changed" in change.obstacles[0]
+
+
+def add_to_archive(items: dict[str, str], absent: str = "") -> None:
+    """Add files and command output to the extracted archive of pve2."""
+    shutil.copytree(LAYOUTS / "collected", "old")
+    manifest = Path("old/mcast-pve2/manifest.json")
+    data = json.loads(manifest.read_text())
+    for name, text in items.items():
+        is_file = name.startswith("/")
+        path = f"files{name}" if is_file else f"commands/{name.split()[0]}.txt"
+        data["items"].append({"path": path, "file" if is_file else "command": name, "status": "ok"})
+        (manifest.parent / path).parent.mkdir(parents=True, exist_ok=True)
+        (manifest.parent / path).write_text(text)
+    if absent:
+        data["items"].append({"path": "commands/absent.txt", "command": absent, "status": "absent"})
+    manifest.write_text(json.dumps(data))
+
+
+@pytest.mark.parametrize(
+    ("items", "command"),
+    [
+        (
+            {"/etc/nftables.conf": f"flush ruleset\n{NFT}", "nft list ruleset": NFT},
+            "nft insert rule inet filter input udp dport 5405 accept",
+        ),
+        (
+            {"/etc/iptables/rules.v4": IPTABLES, "iptables-nft-save -c": IPTABLES},
+            "iptables -I INPUT -p udp --dport 5405 -j ACCEPT",
+        ),
+        ({"/etc/firewalld/zones/public.xml": ZONE}, "firewall-cmd --add-port=5405/udp"),
+    ],
+)
+@pytest.mark.slow
+def test_patched_firewall_file_of_an_archive_is_evaluated(items: dict[str, str], command: str) -> None:
+    add_to_archive(items)
+    written = write_fix(applied(HostCommands(device="pve2", commands=(command,))), "new")
+    report = check_change(written.old, written.new, require_healthy=True, lab=False)
+    assert (report.unverified, report.losses, report.exit_code) == ([], [], 0)
+
+
+def test_collected_files_of_an_inactive_firewall_are_ignored() -> None:
+    add_to_archive({"/etc/firewalld/zones/public.xml": ZONE}, absent="firewall-cmd --list-all-zones")
+    assert load_site(["old"]).firewalld == []

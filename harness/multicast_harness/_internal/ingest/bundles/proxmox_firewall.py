@@ -12,7 +12,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.bundles.model import Inputs, Member, Unread
+from multicast_harness._internal.ingest.bundles.model import Inputs, Member, Snapshot, Unread
 from multicast_harness._internal.ingest.configs.linux.proxmox_files import (
     FirewallFile,
     Scope,
@@ -24,6 +24,13 @@ _FILE = re.compile(
     r"/etc/(?:pve/.*\.fw|firewalld/.+|iptables/rules\.v[46]|sysconfig/ip6?tables|(?:sysconfig/)?nftables\.conf)"
 )
 """Matches the files from which any firewall is loaded. The listed rules take precedence over them."""
+_LOADERS = {
+    r"/firewalld/": "firewall-cmd",
+    r"/nftables\.conf$": "nft ",
+    r"/(?:rules\.v4|iptables)$": "iptables",
+    r"/(?:rules\.v6|ip6tables)$": "ip6tables",
+}
+"""The start of the command that lists the rules of each kind of file."""
 _COMPILED = re.compile(r":PVEFW-INPUT |table inet proxmox-firewall ")
 _NOT_LOADED = "the firewall is enabled, but its rules are not loaded on this node, so they are not evaluated"
 
@@ -34,7 +41,8 @@ def check_firewall_files(part: Inputs) -> Inputs:
         return part
     files = [member for member in part.members if _FILE.fullmatch(member.path)]
     members = tuple(member for member in part.members if member not in files)
-    part = replace(part, members=members, unparsed=(*part.unparsed, *files))
+    in_use = (member for member in files if not _is_unused(member, part.snapshots[0]))
+    part = replace(part, members=members, unparsed=(*part.unparsed, *in_use))
     cluster = _parse(part.unparsed, Scope.CLUSTER, None)
     host = _parse(part.unparsed, Scope.HOST, cluster)
     part = replace(part, guesses=(*part.guesses, *_skipped_lines(cluster, host)))
@@ -53,6 +61,17 @@ def check_firewall_files(part: Inputs) -> Inputs:
     reason = f"this node uses the {name} firewall, but the input does not list its rules"
     gap = Unread(name=snapshot.name, reason=reason, status="skipped", host=snapshot.host)
     return replace(part, unread=(*part.unread, gap))
+
+
+def _is_unused(file: Member, snapshot: Snapshot) -> bool:
+    """Return whether the collector found the tool that would load a file to be inactive.
+
+    Distributions install default files, even if the service that loads them is disabled.
+    """
+    tools = [tool for pattern, tool in _LOADERS.items() if re.search(pattern, file.path)]
+    if not tools:
+        return False
+    return any(command.startswith(tools[0]) for command in snapshot.absent)
 
 
 def _parse(files: Sequence[Member], scope: Scope, cluster: FirewallFile | None) -> FirewallFile:

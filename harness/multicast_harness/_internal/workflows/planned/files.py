@@ -11,7 +11,6 @@ from multicast_harness._internal.ingest.configs.base.line_coverage import LineSt
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.secrets import HIDDEN, redact_file, redact_settings
-from multicast_harness._internal.secrets.keywords import HIDDEN_IN_XML
 from multicast_harness._internal.site.changes import FilePatch
 from multicast_harness._internal.site.names import match_device_name, source_device
 from multicast_harness._internal.site.patches import find_hunks
@@ -29,7 +28,7 @@ def device_path(member: Member) -> str:
 
 def is_free_of_secrets(member: Member, text: str) -> bool:
     """Return whether a version of a file has no secret, no comment, and no part that is hidden or damaged."""
-    is_intact = not any(mark in text for mark in (HIDDEN, HIDDEN_IN_XML, "\ufffd"))
+    is_intact = HIDDEN not in text and "\ufffd" not in text
     return is_intact and redact_file(device_path(member), text) == text
 
 

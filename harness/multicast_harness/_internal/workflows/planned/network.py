@@ -148,7 +148,7 @@ class _NetworkEditor:
                 return other
         # The only address of the interface is taken to be mistyped, unless the cluster uses it.
         cluster = self._files.site.cluster
-        used = set()
+        used: set[str] = set()
         for node in cluster.nodes if cluster else ():
             used.update((node.address, *dict(node.links).values()))
         if len(same_family) == 1 and same_family[0].item.partition("/")[0] not in used:

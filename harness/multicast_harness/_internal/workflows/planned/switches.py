@@ -167,7 +167,7 @@ def _with_querier_address(edit: SwitchCommands, old: Configuration, site: Site) 
     if subnet is None or "ADDRESS" not in edit.placeholders:
         return edit
     own = [address.ip for address in _routed_addresses(old) if address.ip in subnet]
-    used = {parse_ipv4(node.address) for node in site.cluster.nodes} if site.cluster else set()
+    used: set[object] = {parse_ipv4(node.address) for node in site.cluster.nodes} if site.cluster else set()
     for found in site.devices:
         used.update(address.ip for address in _routed_addresses(found))
         used.update(address.ip for _, address in ipv4_addresses(found.device))
@@ -192,7 +192,7 @@ def _with_querier_address(edit: SwitchCommands, old: Configuration, site: Site) 
 
 
 def _routed_addresses(configuration: Configuration) -> list[IPv4Interface]:
-    addresses = []
+    addresses: list[IPv4Interface] = []
     for interface in (*configuration.device.routed.values(), *configuration.device.management.values()):
         addresses += (IPv4Interface(text) for text in interface.addresses if parse_ipv4(text.split("/")[0]))
     return addresses

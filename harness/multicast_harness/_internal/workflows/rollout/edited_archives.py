@@ -146,6 +146,9 @@ def _with_loaded_rules(old: Site, new: Site, file: Member) -> tuple[Site, Site]:
     if not any(map(FLUSH_RULESET.fullmatch, lines)):
         replaced = {table.key for table in _tables(new, file)}
         lines += (table.text for table in _tables(new, listing) if table.key not in replaced)
+    elif old_file is not None and any(map(FLUSH_RULESET.fullmatch, old_file.text().splitlines())):
+        # The file is compared with a listing, in which an unchanged flush would look like an added line.
+        lines = ["" if FLUSH_RULESET.fullmatch(line) else line for line in lines]
     loaded = replace(file, command=listing.command, kind=listing.kind).with_text("\n".join(lines) + "\n")
     new = _without(new, {file.name, listing.name}, [loaded])
     return (
@@ -155,8 +158,12 @@ def _with_loaded_rules(old: Site, new: Site, file: Member) -> tuple[Site, Site]:
 
 
 def _find_listing(site: Site, host: str, command: str) -> Member | None:
-    listings = (member for member in site.inputs.members if member.command.startswith(command))
-    return next((member for member in listings if member.host == host and not member.path), None)
+    for member in site.inputs.members:
+        # The collector names the back end, as in iptables-nft-save.
+        plain = member.command.replace("-nft-save", "-save").replace("-legacy-save", "-save")
+        if member.host == host and not member.path and plain.startswith(command):
+            return member
+    return None
 
 
 def _tables(site: Site, member: Member) -> list[Table]:

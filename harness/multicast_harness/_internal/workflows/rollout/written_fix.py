@@ -16,7 +16,7 @@ from pathlib import Path
 from multicast_harness._internal.ingest.bundles import InputFileError, Member, Snapshot
 from multicast_harness._internal.ingest.bundles.catalogue import is_debris
 from multicast_harness._internal.ingest.bundles.content import from_disk
-from multicast_harness._internal.ingest.bundles.service_files import all_files
+from multicast_harness._internal.ingest.bundles.service_files import all_files, firewalld_item
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.file_parser import FileParser, digest_of
 from multicast_harness._internal.ingest.load import Site, load_site
@@ -185,6 +185,8 @@ def _with_changed_files(old: Site, folder: str, changed: Mapping[str, Member]) -
             if name in changed or is_file_of_host:
                 member = replace(member, name=f"{folder}/{name}")
             keys[member.name] = file_key(old, original.name)
+            if item := firewalld_item(name):  # The files of firewalld are compared as a folder.
+                keys[member.name.removesuffix(item)] = keys[member.name].removesuffix(item)
             revised.append(replace(member, snapshot=snapshots.get(member.snapshot, member.snapshot)))
         return tuple(revised)
 

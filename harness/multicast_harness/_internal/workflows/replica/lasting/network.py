@@ -3,18 +3,22 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from dataclasses import replace
 from ipaddress import ip_interface
 from itertools import pairwise
 
 from multicast_harness._internal.ingest.configs.linux.added_entries import added_entries
-from multicast_harness._internal.ingest.configs.linux.bonds import bond_mode
 from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.site.devices import Device, Port, State
+from multicast_harness._internal.site.devices import Device, Port
 from multicast_harness._internal.site.hosts import HostInterface
 from multicast_harness._internal.site.linux_commands import LinuxCommand, sysctl_path
 from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
+from multicast_harness._internal.workflows.planned.network_settings import (
+    Key,
+    configured_settings,
+    link_options,
+)
 from multicast_harness._internal.workflows.replica.kernel_state.listings import Recording
 from multicast_harness._internal.workflows.replica.kernel_state.model import (
     Change,
@@ -29,7 +33,6 @@ _Test = Callable[[Device], bool]
 _RESTART = "a reboot or a restart of the network"
 _VPN = re.compile(r"(?:tailscale|wg|tun(?!l)|zt).*")
 _SYSCTL_FILE = re.compile(r"/etc/sysctl\.(?:conf|d/[^/]+\.conf)")
-_SWITCHES = {State.ENABLED: "1", State.DISABLED: "0", State.WITHOUT_EFFECT: "1"}
 _OPTIONS = {
     "mtu": "mtu",
     "id": "vlan-id",
@@ -183,34 +186,20 @@ def _address(node: Node, change: Change) -> LastingChange | None:
     return found or (_add_address(node, *new) if new else None)
 
 
-def _value(device: Device, interface: str, option: str) -> str:
-    """Return the value of an option in the syntax of ``ip link``, or "" if the files do not specify it."""
-    link, bridge, bond = (
-        _configured(device, interface),
-        device.bridges.get(interface),
-        device.lags.get(interface),
-    )
-    values = {"mtu": link.mtu, "id": link.vlan, "master": link.master, "mode": bond and bond.bundling}
-    if bridge is not None:
-        values["mcast_snooping"] = _SWITCHES.get(bridge.snooping)
-        values["mcast_querier"] = _SWITCHES.get(bridge.querier)
-        values["vlan_filtering"] = str(int(bridge.vlan_aware))
-    return str(values.get(option) or "")
-
-
 def _link_option(node: Node, change: Change) -> LastingChange | None:
     """Compare the options that a change sets, on one or several stacked interfaces, with the files."""
     assert node.network is not None
     if change.commands[0].argv[:3] == ("bridge", "vlan", "add"):
         return _tagged_vlans(node, change.commands[0])
-    before, results = _link_options(change.undo), []
-    for (interface, option), wanted in _link_options(change.commands).items():
-        if before.get((interface, option), wanted) == wanted:
+    before, results = link_options(command.argv for command in change.undo), []
+    for key, wanted in link_options(command.argv for command in change.commands).items():
+        interface, option, _ = key
+        if option not in _OPTIONS or before.get(key, wanted) == wanted:
             continue  # The option only accompanies the creation of an interface.
         if not _configured(node.network[1].device, interface).flags:
             continue  # The files do not mention the interface.
-        configured = _value(node.network[1].device, interface, option)
-        if configured == (bond_mode(wanted) if option == "mode" else wanted):
+        configured = configured_settings(node.network[1].device).get(key, "")
+        if configured == wanted:
             results.append(
                 _in_files(node, f"already has the right {option} for {interface}", is_needed=False)
             )
@@ -258,23 +247,9 @@ def _set_option(node: Node, interface: str, option: str, wanted: str, configured
     text, line = f"set the {option} of {interface} to {wanted or 'none'}", keyword and f"{keyword} {value}"
 
     def is_wrong(device: Device) -> bool:
-        return bool(configured) and _value(device, interface, option) == configured
+        return bool(configured) and configured_settings(device).get(Key(interface, option)) == configured
 
     return _correct_line(node, interface, is_wrong, text, line) or _in_files(node, text, 0, line)
-
-
-def _link_options(commands: Sequence[LinuxCommand]) -> dict[tuple[str, str], str]:
-    """Return the values that some commands give to the known options, by interface and option."""
-    values = {}
-    for command in commands:
-        options = dict(pairwise(command.argv)) if command.argv[:2] == ("ip", "link") else {}
-        if "nomaster" in command.argv:
-            options["master"] = ""
-        if options.get("type") not in {None, "bond", "bridge", "vlan"}:
-            continue
-        for option in filter(options.__contains__, _OPTIONS):
-            values[options.get("name") or options["dev"], option] = options[option]
-    return values
 
 
 def _hook(node: Node, change: Change) -> LastingChange | None:
