@@ -156,7 +156,7 @@ class Edit:
 
 def find_edits(old: FileText, new: FileText) -> list[Edit]:
     """Return the edits that turn the settings of ``old`` into those of ``new``."""
-    edits = []
+    edits: list[Edit] = []
     matcher = SequenceMatcher(None, old.keys, new.keys, autojunk=False)
     opcodes = matcher.get_opcodes()
     for index, (kind, start, end, new_start, new_end) in enumerate(opcodes):

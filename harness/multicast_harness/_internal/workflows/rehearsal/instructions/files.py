@@ -191,8 +191,8 @@ def step_file(change: FileChange) -> StepFile:
     if change.new is None:
         content = None
     elif is_patch or change.upload:
-        texts = [_shown_lines(version, HIDDEN) for version in (old, new)]
-        content = "".join(unified_diff(*texts, change.path, change.path, n=0))
+        before, after = _shown_lines(old, HIDDEN), _shown_lines(new, HIDDEN)
+        content = "".join(unified_diff(before, after, change.path, change.path, n=0))
     else:
         content = "".join(_shown_lines(new))
     return StepFile(

@@ -142,7 +142,8 @@ def _proxmox_instructions(node: str, changes: Sequence[FileChange]) -> Instructi
 
 
 def _firewalld_instructions(node: str, changes: Sequence[FileChange]) -> Instructions:
-    listings, queries = [], []
+    listings = []
+    queries: list[str] = []
     for change in changes:
         folder, name = posixpath.split(change.path.removeprefix(_FIREWALLD_FOLDER).removesuffix(".xml"))
         if folder in _FIREWALLD_FOLDERS:

@@ -109,7 +109,9 @@ class NetworkChange:
         names: set[str] = set()
         if self.before.configuration and self.after.configuration:
             for change in changed_settings(self.before.configuration, self.after.configuration):
-                if not change.setting.is_used:
+                host = self.before if change.kind == "removed" else self.after
+                is_route = any(route.line == change.setting.line.number for route in host.routes)
+                if not (change.setting.is_used or is_route):
                     names.update(change.setting.subjects[:1])
         for name in self.old.keys() & self.new.keys():
             was, now = self.old[name], self.new[name]
