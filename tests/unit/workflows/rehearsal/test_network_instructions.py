@@ -217,3 +217,12 @@ def test_included_file_of_a_pvereport_is_edited_in_its_own_place(tmp_path):
     found = network_step(tmp_path, report(CARD), report(JUMBO))
 
     assert installed(found) == [("/etc/network/interfaces.d/ring", 0o644)]
+
+
+def test_bridge_leaves_the_vlan_of_a_removed_interface(tmp_path):
+    old = f"{CARD}{BRIDGE}  bridge-vlan-aware yes\n  bridge-vids 2-100\n"
+    new = f"{old}auto vmbr1.30\niface vmbr1.30 inet static\n  address 10.30.0.1/24\n"
+
+    undo = lines_of(network_step(tmp_path, {INTERFACES: old}, {INTERFACES: new}).undo)
+
+    assert any(line.startswith("bridge vlan delete dev vmbr1 vid 30 self") for line in undo)

@@ -60,6 +60,7 @@ def ifupdown2(change: NetworkChange, _files: Sequence[HostFile]) -> Activation:
             skipped.append(name)
     after = [
         *_deletions(change, change.recreated),
+        *_bridge_memberships(change),
         *_withdrawals(change, change.old),
         "ifreload -a",
         *(f"ifup {quote(name)}" for name in skipped),
@@ -67,6 +68,18 @@ def ifupdown2(change: NetworkChange, _files: Sequence[HostFile]) -> Activation:
         *_shutdowns(change),
     ]
     return Activation(probe="command -v ifreload", after=after)
+
+
+def _bridge_memberships(change: NetworkChange) -> Iterator[str]:
+    """Yield the commands that take a bridge out of the VLANs that ifupdown2 added for removed interfaces."""
+    kept = {(now.parent, now.vlan) for now in change.new.values()}
+    for was in change.old.values():
+        bridge = change.after.device.bridges.get(was.parent)
+        if bridge is None or not bridge.vlan_aware or (was.parent, was.vlan) in kept:
+            continue
+        untagged, _ = change.after.tracer.bridge_vlans(bridge.name, bridge.name, ())
+        if was.vlan != untagged:
+            yield f"bridge vlan delete dev {quote(bridge.name)} vid {was.vlan} self {_IF_PRESENT}"
 
 
 def ifupdown(change: NetworkChange, _files: Sequence[HostFile]) -> Activation:
