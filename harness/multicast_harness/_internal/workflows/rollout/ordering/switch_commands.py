@@ -100,13 +100,12 @@ def choose_commands(name: str, before: SiteState, after: SiteState) -> SwitchCom
 
 def _choose(name: str, before: SiteState, after: SiteState) -> SwitchCommands:
     old, new = before.switches[name], after.switches[name]
-    judge = _Judge(name, before, after)
-    needs_restart = _needs_restart(old, new)
-    restart = [
-        (f"{name} must restart for its new MTU", replace(after, off=after.off | {name}))
-    ] * needs_restart
+    evaluator = _Evaluator(name, before, after)
+    restart = []
+    if _needs_restart(old, new):
+        restart.append((f"{name} must restart for its new MTU", replace(after, off=after.off | {name})))
     if withheld := write_change(old, new).withheld:
-        return judge.assess(SwitchCommands(script=Script(), withheld=withheld), restart)
+        return evaluator.assess(SwitchCommands(script=Script(), withheld=withheld), restart)
 
     candidates = []
     for script in alternative_scripts(old, new):
@@ -115,7 +114,7 @@ def _choose(name: str, before: SiteState, after: SiteState) -> SwitchCommands:
             switch = Switch(name=name, configuration=configuration, declared=new.declared)
             cause = f'after "{command}" on {name}' if command else f"after a manual change on {name}"
             states.append((cause, replace(after, switches={**after.switches, name: switch})))
-        candidates.append(judge.assess(SwitchCommands(script=script), [*states, *restart]))
+        candidates.append(evaluator.assess(SwitchCommands(script=script), [*states, *restart]))
         if not candidates[-1].interruption.needs:
             break
     return min(
@@ -130,7 +129,7 @@ def _needs_restart(old: Switch, new: Switch) -> bool:
     return major is None or int(major[0]) < _FIRST_RELEASE_WITHOUT_RELOAD
 
 
-class _Judge:
+class _Evaluator:
     """Compares the states between the commands of a switch with the states before and after them."""
 
     def __init__(self, name: str, before: SiteState, after: SiteState) -> None:
