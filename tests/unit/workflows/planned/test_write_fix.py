@@ -11,6 +11,7 @@ from multicast_harness import (
     HarnessError,
     UnwritableFixError,
     check_change,
+    diagnose_case,
     find_fix,
     load_scenario,
     write_fix,
@@ -185,6 +186,17 @@ def test_fix_of_a_scenario_needs_its_unchanged_originals(capsys: pytest.CaptureF
     change = find_fix(load_scenario("site.scenario.yaml")).change
     assert change.edits[0].status is CommandStatus.UNTESTED
     assert "old has changed" in change.obstacles[0]
+
+
+@pytest.mark.slow
+def test_diagnosis_repairs_a_bridge_whose_host_ignores_its_queries() -> None:
+    hook = "\tpost-up echo 1 > /sys/class/net/vmbr0/bridge/multicast_"
+    options = f"\tbridge_fd 0\n{hook}querier\n{hook}query_use_ifaddr\n"
+    broken("pve5-multicast", "pve1/etc/network/interfaces", "\tbridge_fd 0\n", options)
+    Path("old/ex2200.conf").unlink()
+    repair = diagnose_case("old", lab=False, within_s=60).simulation.repair
+    write_fix(apply_change(repair.fix.change, load_site(["old"])), "new")
+    assert "bridge/multicast_router" in Path("new/pve1/etc/network/interfaces").read_text()
 
 
 def add_to_archive(items: dict[str, str], absent: str = "") -> None:

@@ -53,6 +53,7 @@ _SETTINGS: dict[str, Keys] = {
     "vlan_snooping": ("bridge-shares-querier", "bridge-querier-untagged"),
     "querier": QUERIER_CAUSES,
     "snooping": QUERIER_CAUSES,
+    "router_ports": QUERIER_CAUSES,
 }
 _DISCONNECTIONS: dict[DisconnectionKind, Keys] = {
     DisconnectionKind.PORT_SHUT: ("port-disabled",),
