@@ -69,7 +69,8 @@ def _replay(edit: SwitchCommands, old: Configuration) -> SwitchCommands:
     if planned is not None:
         written = write_change(old, parse_text(planned, old))
         if not (written.withheld or written.commands.manual or written.undo.manual):
-            return replace(tested, commands=written.commands.lines, undo=written.undo.lines)
+            # As with a template, the report tells the user how to enter and leave configuration mode.
+            return replace(tested, commands=written.commands.settings, undo=written.undo.settings)
         problem = written.withheld or "they would contain a secret"
     return replace(edit, commands=(), undo=(), status=CommandStatus.WITHHELD, reason=problem)
 

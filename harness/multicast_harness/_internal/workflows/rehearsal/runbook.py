@@ -120,7 +120,7 @@ class RunbookStep:
             parts.append(
                 f"briefly interrupts {join_names([result.needs[name].title for name in result.during])}"
             )
-        return "; ".join(parts) or "none predicted"
+        return "; ".join(parts) or ("not measured" if result.harm else "none predicted")
 
     def as_data(self) -> dict[str, object]:
         """Return the step as a JSON object."""

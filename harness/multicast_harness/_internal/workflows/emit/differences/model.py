@@ -79,10 +79,12 @@ class Script:
 
     The operator reads ``notes``, pastes ``lines``, follows the sentences in ``manual``, and pastes
     ``closing``. Without manual edits, ``lines`` is complete. ``entered`` holds all commands that this enters,
-    including their secrets, and must never be printed.
+    including their secrets, and must never be printed. ``settings`` is ``lines`` without the commands that
+    enter and leave configuration mode.
     """
 
     lines: tuple[str, ...] = ()
+    settings: tuple[str, ...] = ()
     manual: tuple[str, ...] = ()
     closing: tuple[str, ...] = ()
     notes: tuple[str, ...] = ()

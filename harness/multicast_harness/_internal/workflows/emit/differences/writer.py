@@ -74,10 +74,11 @@ def _write(old: Version, new: Version, order: int) -> Script | str:
 
     printed = [edit for edit in edits if not edit.manual]
     manual = [edit for edit in edits if edit.manual]
+    settings = tuple(dialect.render(printed))
     lines: list[str] = []
     closing: list[str] = []
     if edits:
-        lines = [*dialect.opening, *dialect.render(printed)]
+        lines = [*dialect.opening, *settings]
         # Manual edits belong to the same session, so that Junos commits the whole change at once.
         (closing if manual else lines).extend(dialect.closing)
     entered = [*lines, *dialect.render(manual), *closing]
@@ -86,6 +87,7 @@ def _write(old: Version, new: Version, order: int) -> Script | str:
     sentences = [*(edit.manual for edit in manual), *_changed_free_text(old, new)]
     return Script(
         lines=tuple(lines),
+        settings=settings,
         manual=tuple(dict.fromkeys(sentences)),
         closing=tuple(closing),
         notes=tuple(draft.notes),
