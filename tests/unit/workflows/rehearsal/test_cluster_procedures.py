@@ -142,6 +142,17 @@ def test_quorum_device_is_removed_while_nodes_join(tmp_path):
     assert OrderSearch(parser, Goal.of(parser.new)).pending(procedure.transitions[-1].after) == []
 
 
+@pytest.mark.parametrize("option", ["", "two_node: 1"])
+def test_expected_votes_follow_the_removal_and_the_return_of_a_quorum_device(tmp_path, option):
+    old = Site(nodes=TWO, quorum=QUORUM_DEVICE, bridge=True)
+    parser = parser_for(tmp_path, old, replace(old, quorum=option, version=2))
+
+    transitions = perform_all(parser, "apply corosync.conf", "revert corosync.conf")
+
+    counts = [set(Assessment(each.after).membership.votes.counts.values()) for each in transitions]
+    assert counts == [{(2, 2)}, {(3, 3)}]
+
+
 def test_quorum_device_is_added_only_while_all_nodes_run(tmp_path):
     old = Site(nodes=FOUR, bridge=True)
     parser = parser_for(tmp_path, old, replace(old, quorum=QUORUM_DEVICE, version=2))

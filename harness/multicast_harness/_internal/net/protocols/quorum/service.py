@@ -132,13 +132,14 @@ class QuorumService:
         """Apply a reloaded configuration, and restart qdevice if its settings have changed."""
         has_other_device = config.device != self._config.device
         self._config = config
+        # The votes change first, because the loss of the device's vote sends them to the ring.
+        self._votes.reload(config)
         if has_other_device:
             self._set_device(alive=False, vote=False)
             self._create_device()
         if has_other_device and self.device is not None:
             self.device.ring_changed(self._ring, self._members, now)
             self.device.start(now, is_complete=self._is_complete)
-        self._votes.reload(config)
         self.outbox.append(self._votes.info())
 
     def leave(self) -> bool:
