@@ -83,3 +83,17 @@ def test_ticket_may_be_given_instead_of_new_but_not_beside_it():
     assert (
         execute(["rehearse", "--no-lab", "running", "planned", "--commands", "elm.txt"]) == ExitCode.BAD_INPUT
     )
+
+
+@pytest.mark.parametrize(
+    "banner", ["banner motd ^C\nAuthorised access only\n^C\n", "banner login #\n! No entry\n#\n"]
+)
+def test_banner_of_the_running_configuration_is_left_alone(banner):
+    running = Path("running/elm.cfg")
+    running.write_text(
+        running.read_text(encoding="utf-8").replace("end\n", f"{banner}end\n"), encoding="utf-8"
+    )
+
+    (step,) = predict(ADDITION).runbook.steps
+
+    assert [block.kind for block in (*step.commands, step.undo[0])] == ["switch", "switch"]

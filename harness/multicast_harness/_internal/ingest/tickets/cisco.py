@@ -10,7 +10,7 @@ from multicast_harness._internal.ingest.configs.base.classify import rule_for
 from multicast_harness._internal.ingest.configs.base.line_coverage import Clause, LineCoverage
 from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.ingest.configs.switches.interfaces import parse_allowed_vlans
-from multicast_harness._internal.ingest.configs.syntax.blocks import statements
+from multicast_harness._internal.ingest.configs.syntax.blocks import free_text_lines, statements
 from multicast_harness._internal.ingest.configs.syntax.clauses import Statement
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.tickets import cisco_syntax as syntax
@@ -77,6 +77,7 @@ class CiscoEditor(Editor):
         self._comments = [
             Entry(text=line.text, origin=line.number) for line in lines if re.match(r"! ?\w", line.text)
         ]
+        self.free_text = [Entry(text=line.text, origin=line.number) for line in free_text_lines(lines)]
         blocks: dict[str, Entry] = {}
         for statement in statements(LineCoverage(source="", lines=lines)):
             text = _text_of(statement)

@@ -53,6 +53,8 @@ class Editor(ABC):
 
     def __init__(self) -> None:
         self.entries: list[Entry] = []
+        self.free_text: list[Entry] = []
+        """The lines that no command edits, such as banners and certificates."""
         self.problems: dict[Command, str] = {}
         self.is_live = True
         self._causes: tuple[Command, ...] = ()
@@ -110,6 +112,10 @@ class Editor(ABC):
     def lines(self) -> list[tuple[str, Entry]]:
         """Return the lines of the configuration, in a format that the device could have saved."""
         return [(entry.text, entry) for entry in self.entries if entry.text]
+
+    def all_lines(self) -> list[tuple[str, Entry]]:
+        """Return the lines of the configuration, followed by its free text."""
+        return [*self.lines(), *((entry.text, entry) for entry in self.free_text)]
 
     @abstractmethod
     def _execute(self, text: str) -> LineStatus:

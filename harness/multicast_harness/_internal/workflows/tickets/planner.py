@@ -59,7 +59,7 @@ class Planner:
         """Apply a command, and return whether the device has activated all commands so far."""
         if command.device not in self._editors:
             editor = self._editors[command.device] = _open_editor(self._files[command.device])
-            self._running[command.device] = self._active[command.device] = editor.lines()
+            self._running[command.device] = self._active[command.device] = editor.all_lines()
             self._settings[command.device] = dict(editor.settings())
         self._editors[command.device].apply(command)
         return self._editors[command.device].is_live
@@ -83,7 +83,7 @@ class Planner:
 
     def snapshot(self) -> Snapshot:
         """Return the configurations after the commands so far, whether or not they are active."""
-        return {device: editor.lines() for device, editor in self._editors.items()}
+        return {device: editor.all_lines() for device, editor in self._editors.items()}
 
     def changed_settings(self, device: str) -> set[str]:
         """Return the settings of a device that have been added or removed."""
@@ -91,7 +91,7 @@ class Planner:
 
     def activate(self, device: str) -> bool:
         """Make the commands for a device take effect, and return whether its configuration has changed."""
-        before, self._active[device] = self._active[device], self._editors[device].lines()
+        before, self._active[device] = self._active[device], self._editors[device].all_lines()
         return [text for text, _ in before] != [text for text, _ in self._active[device]]
 
     def check(self, compare: Check, snapshot: Snapshot | None = None) -> Result:

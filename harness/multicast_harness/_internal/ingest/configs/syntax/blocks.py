@@ -8,7 +8,7 @@ delimiter and a certificate to ``quit``. If pasted text has lost all its indenta
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness._internal.ingest.configs.syntax.clauses import Statement, record
@@ -124,19 +124,29 @@ def parse_statement(line: Line, negation: str = "no") -> Statement:
     return Statement(line=line, words=words[is_no or is_default :], is_no=is_no, is_default=is_default)
 
 
-def _settings(ledger: LineCoverage) -> Iterator[Line]:
+def free_text_lines(lines: Sequence[Line]) -> list[Line]:
+    """Return the lines of banners and certificates, which are not statements."""
+    found: list[Line] = []
+    for _ in _settings(LineCoverage(source="", lines=lines), found.append):
+        pass
+    return found
+
+
+def _settings(ledger: LineCoverage, on_free_text: Callable[[Line], None] = lambda _: None) -> Iterator[Line]:
     """Yield the configuration lines that may contain a setting, and mark all other lines as irrelevant."""
     skip_until = 0
     unterminated: set[str] = set()
     for index, line in enumerate(ledger.lines):
         text = line.text
         if index < skip_until:
+            on_free_text(line)
             ledger.mark_irrelevant(line)
         elif not text.strip():
             continue
         elif text.lstrip()[0] in "!#" or _NO_SETTING.match(text.strip()) or text in {"en", "enable"}:
             ledger.mark_irrelevant(line)
         elif (banner := _BANNER.match(text)) is not None or _CERTIFICATE.match(text):
+            on_free_text(line)
             ledger.mark_irrelevant(line)
             mark = "quit" if banner is None else _end_mark(banner["mark"]) if banner["mark"] else "EOF"
             if mark and mark not in unterminated:

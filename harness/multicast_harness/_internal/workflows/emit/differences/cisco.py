@@ -5,10 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterator, Sequence
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.configs.syntax.blocks import statements, walk_statements
-from multicast_harness._internal.ingest.outputs.base.text import Line, parse_prompt
+from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.tickets import cisco_syntax as syntax
 from multicast_harness._internal.ingest.tickets.cisco import CiscoEditor, walk_entries
 from multicast_harness._internal.ingest.tickets.cisco_access_lists import (
@@ -52,7 +50,6 @@ _IN_RANGES, _GLOBALS_FIRST = 1, 2
 _FREE_TEXT = re.compile(
     r"(?:no )?(?:description|name|(?:\d+ )?remark|neighbor \S+ description)(?: (?P<text>.*)|$)"
 )
-_NO_TEXT = re.compile(r"\s*(?:[!#]|$|end$|exit$|en(?:able)?$|(?:Building|Current|Running) configuration)")
 _COMMAND = re.compile(r"[a-z]|\d+ ")
 _SEPARABLE = re.compile(r"interface |vlan \d|vlan configuration |(?:no )?(?:ip igmp|ipv6 mld) snooping vlan ")
 """Matches the global lines that belong to one port or VLAN."""
@@ -106,14 +103,6 @@ class CiscoDialect(Dialect[CiscoEditor]):
         if lag is not None and self.platform != EOS:
             for member in members:
                 _inherit(member, lag)
-
-    def free_text(self, configuration: Configuration) -> list[Line]:
-        """Return the lines of banners and certificates."""
-        lines = configuration.ledger.lines
-        parsed = walk_statements(statements(LineCoverage(source="", lines=lines)))
-        numbers = {statement.line.number for statement in parsed}
-        others = (line for line in lines if line.number not in numbers and not _NO_TEXT.match(line.text))
-        return [line for line in others if parse_prompt(line.text) is None]
 
     def sections(self, editor: CiscoEditor) -> dict[Section, list[Setting]]:
         """Return the settings of each block, and the global lines by their most specific keyword."""

@@ -112,10 +112,6 @@ class Dialect(ABC, Generic[_E]):
     def normalise(self, editor: _E, configuration: Configuration) -> None:
         """Rewrite the settings that a file can express in several ways, as the device would save them."""
 
-    def free_text(self, configuration: Configuration) -> list[Line]:  # noqa: ARG002
-        """Return the lines that configure the device, but that the editor omits."""
-        return []
-
     @abstractmethod
     def sections(self, editor: _E) -> dict[Section, list[Setting]]:
         """Return the settings that are not defaults. They are sorted unless their order matters."""

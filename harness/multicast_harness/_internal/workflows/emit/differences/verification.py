@@ -79,7 +79,7 @@ def _apply(lines: Sequence[Line], other: Version, commands: Sequence[str]) -> Ap
         problems.append(f"the effect of {name} is uncertain: {reason}")
     if not editor.is_live:
         problems.append("the commands do not end with a commit")
-    return Applied(text=join_lines(editor.lines()), problems=tuple(problems))
+    return Applied(text=join_lines(editor.all_lines()), problems=tuple(problems))
 
 
 def _enter(editor: Editor, commands: Sequence[str]) -> Iterator[int]:

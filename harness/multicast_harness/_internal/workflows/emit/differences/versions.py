@@ -94,5 +94,5 @@ def _load(configuration: Configuration) -> Version:
         lines=tuple(locate(text, entry.origin) for text, entry in editor.lines()),
         device=configuration.device,
         source=ledger.source,
-        free_text=tuple(locate(line.text.strip(), line.number) for line in dialect.free_text(configuration)),
+        free_text=tuple(locate(entry.text.strip(), entry.origin) for entry in editor.free_text),
     )
