@@ -147,6 +147,7 @@ CAUSES_BY_KEY = {kind.key: kind for kind in KNOWN_CAUSES}
 MODELLED_CAUSES = tuple(
     definition.kind.key
     for definition in DEFINITIONS
-    if any(isinstance(rule.find, simulation.PredictedFailures) for rule in definition.rules)
+    if simulation.PredictedFailures(definition.kind.key, is_confirmed=True)
+    in (rule.find for rule in definition.rules)
 )
 """The keys of the causes that an imported scenario can represent."""

@@ -9,6 +9,7 @@ from multicast_harness._internal.analysis.explanation.model import Explanation, 
 from multicast_harness._internal.analysis.explanation.network_state import NetworkState
 from multicast_harness._internal.analysis.explanation.port_faults import access_port
 from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.verdicts.phrases import listed
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
 from multicast_harness._internal.diagnostics.diagnosis.topics.simulation import QUERIER_CAUSES, UNCLASSIFIED
 from multicast_harness._internal.plan.topology.separation import find_separating_faults
@@ -25,23 +26,23 @@ Keys = tuple[str, ...]
 The first key is the default if no rule suggests another.
 """
 
-_VLANS = ("vlan-mismatch", "trunk-lacks-vlan", "native-vlan-mismatch", "port-disabled")
-_SIZES = ("mtu-mismatch", "size-limit")
+VLAN_CAUSES = ("vlan-mismatch", "trunk-lacks-vlan", "native-vlan-mismatch", "port-disabled")
+SIZE_CAUSES = ("mtu-mismatch", "size-limit")
 _PORT_SETTINGS: dict[str, Keys] = {
     "state": ("port-disabled",),
-    "vlan": _VLANS,
-    "mode": _VLANS,
+    "vlan": VLAN_CAUSES,
+    "mode": VLAN_CAUSES,
     "vlans": ("trunk-lacks-vlan", "vlan-mismatch"),
     "native": ("native-vlan-mismatch", "vlan-mismatch"),
     "lacp": ("lag-mode-mismatch",),
-    "mtu": _SIZES,
+    "mtu": SIZE_CAUSES,
     **{flag.key: flag.causes for flag in PORT_FLAGS},
 }
 _SETTINGS: dict[str, Keys] = {
-    "mtu": _SIZES,
-    "port_mtu": _SIZES,
-    "netmtu": _SIZES,
-    "vlan": _VLANS,
+    "mtu": SIZE_CAUSES,
+    "port_mtu": SIZE_CAUSES,
+    "netmtu": SIZE_CAUSES,
+    "vlan": VLAN_CAUSES,
     "forward_firewall": ("bridged-forward-drop",),
     "storm_control": ("rate-limit",),
     "state": ("vlan-inactive",),
@@ -62,7 +63,7 @@ _DISCONNECTIONS: dict[DisconnectionKind, Keys] = {
     DisconnectionKind.VLAN_MISSING: ("vlan-inactive",),
     DisconnectionKind.VLAN_SUSPENDED: ("vlan-inactive",),
     DisconnectionKind.VLAN_NOT_ALLOWED: _PORT_SETTINGS["vlans"],
-    DisconnectionKind.TAG_MISMATCH: _VLANS,
+    DisconnectionKind.TAG_MISMATCH: VLAN_CAUSES,
     DisconnectionKind.NATIVE_MISMATCH: _PORT_SETTINGS["native"],
     DisconnectionKind.LAG_MISMATCH: _PORT_SETTINGS["lacp"],
 }
@@ -168,6 +169,14 @@ def _separated_hosts(plan: Plan) -> list[FaultSite]:
         if is_divided and len(set(vlans.values()) - {None}) > 1:
             return [FaultSite(host=node, vlan=str(vlan)) for node, vlan in vlans.items() if vlan]
     return []
+
+
+def node_port_title(key: str, sites: Sequence[FaultSite], plan: Plan) -> str:
+    """Return the title for trunks that lead to nodes and lack their VLAN, or an empty string."""
+    nodes = list(dict.fromkeys(blocked_node(site, plan) for site in sites))
+    if key != "trunk-lacks-vlan" or not nodes or not all(nodes):
+        return ""
+    return f"the switch port of {listed(nodes)} does not carry the cluster's VLAN"
 
 
 def blocked_node(site: FaultSite, plan: Plan) -> str:

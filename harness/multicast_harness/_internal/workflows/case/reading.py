@@ -66,6 +66,8 @@ _GAP_CODES = {
     GapKind.GUESS: AssumptionCode.INPUT_CHOICE,
 }
 _MAX_BLANK_BYTES = 64
+_OTHER_SETTINGS = frozenset({"/etc/hosts", "keepalived.conf", "iptables", "nft list ruleset"})
+"""The names of the sections that hold settings, although the output parsers read them."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -199,6 +201,14 @@ def require_health(reading: Reading) -> Reading:
         assessment=replace(reading.assessment, next_step=step),
         unexplained=(AssumptionCode.UNEXPLAINED_STATE.assumption(file=subject, reason=reason),),
     )
+
+
+def is_only_configuration(material: Material) -> bool:
+    """Return whether the input has no archive, log, status or listing of a running host."""
+    for reading in material.readings:
+        if not all(part.is_configuration or part.name in _OTHER_SETTINGS for part in reading.sections):
+            return False
+    return not material.inputs.snapshots
 
 
 def qualify_excerpt(reading: Reading) -> Reading:

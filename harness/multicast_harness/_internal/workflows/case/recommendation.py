@@ -38,7 +38,9 @@ def recommend_fix(reading: Reading, simulation: Simulation) -> CaseFix | None:
     others = [cause for cause in faults if cause not in repaired]
     parts: list[CaseFix] = []
     if repair is not None and repaired:
-        modelled = replace(repair.fix, remaining=tuple(_unrepaired_hosts(repair, repaired)))
+        modelled = replace(
+            repair.fix, remaining=(*repair.fix.remaining, *_unrepaired_hosts(repair, repaired))
+        )
         if simulation.reproduction.status is not ReproductionStatus.REPRODUCED:
             modelled = replace(modelled, is_verified=False, notes=(_NOT_REPRODUCED, *modelled.notes))
         parts.append(modelled)

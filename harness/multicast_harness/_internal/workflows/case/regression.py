@@ -56,7 +56,8 @@ def regression_text(simulation: Simulation, report: CaseReport) -> str:
         and repair.fix.is_verified
         and any(repair.removes(cause.key) for cause in report.causes[:1])
     )
-    if repair is None or report.fix is None or not (report.fix.is_verified or is_repaired):
+    is_verified = report.fix is not None and (report.fix.is_verified or is_repaired)
+    if repair is None or repair.variant is None or report.fix is None or not is_verified:
         raise NoScenarioError(
             "no fix for the diagnosed cause was verified in the model; use mcast import to write the faulty "
             "network alone"

@@ -11,6 +11,7 @@ from itertools import groupby
 from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
 from multicast_harness._internal.diagnostics.diagnosis.causes import CAUSES_BY_KEY
+from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.reporting.case import CaseFix, FixStep
@@ -28,6 +29,7 @@ from multicast_harness._internal.workflows.emit.site_change import site_change
 from multicast_harness._internal.workflows.emit.steps import Step
 from multicast_harness._internal.workflows.emit.substitution import fill_placeholders
 from multicast_harness._internal.workflows.fix.candidates import CandidateChange, candidate_changes
+from multicast_harness._internal.workflows.fix.model import Risk
 from multicast_harness._internal.workflows.fix.search import Fix, apply_changes, find_fixes, is_healthy
 from multicast_harness._internal.workflows.fix.side_effects import unproven_effects
 from multicast_harness._internal.workflows.fix.verification import Verification, verify
@@ -36,10 +38,13 @@ from multicast_harness._internal.workflows.trial import TimedBatch
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Repair:
-    """A fix that works in the model, the fixed variant, and the causes that each change removes."""
+    """A fix that works in the model, the fixed variant, and the causes that each change removes.
+
+    ``variant`` is None for a fix that was made in the hosts' files instead of in a scenario.
+    """
 
     fix: CaseFix
-    variant: LoadedVariant
+    variant: LoadedVariant | None
     causes: tuple[tuple[Keys, tuple[FaultSite, ...]], ...]
 
     def removes(self, key: str) -> bool:
@@ -63,7 +68,21 @@ def find_repair(failing: Forecast, suspects: Sequence[str], batch: TimedBatch) -
             fix = _first_fix(variant, build(variant), candidates, batch, None)
     if fix is None:
         return None
-    fixed = apply_changes(variant, fix.moves)
+    return _repair(failing, apply_changes(variant, fix.moves), fix)
+
+
+def untested_repairs(forecast: Forecast, reason: str) -> Iterator[Repair]:
+    """Yield the changes without risk to the devices that ``reason`` names. The caller must test them."""
+    for change in _candidates(forecast, ()):
+        is_named = any((site.switch or site.host) in reason for site in changed_sites(change))
+        if change.risk is Risk.NONE and is_named:
+            with suppress(HarnessError):
+                fixed = apply_changes(forecast.variant, (change,))
+                yield _repair(forecast, fixed, Fix(moves=(change,), plan=build(fixed)))
+
+
+def _repair(failing: Forecast, fixed: LoadedVariant, fix: Fix) -> Repair:
+    plan = failing.plan
     causes = ((removed_causes(move, plan), tuple(dict.fromkeys(changed_sites(move)))) for move in fix.moves)
     return Repair(fix=_instructions(failing, fixed, fix), variant=fixed, causes=tuple(causes))
 

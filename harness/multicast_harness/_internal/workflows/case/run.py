@@ -15,7 +15,12 @@ from multicast_harness._internal.scenario.cluster_config.corosync_rejections imp
 from multicast_harness._internal.secrets import redact
 from multicast_harness._internal.site.changes import SiteChange
 from multicast_harness._internal.terminal import replace_unprintable
-from multicast_harness._internal.workflows.case.reading import Reading, apply_rules, require_health
+from multicast_harness._internal.workflows.case.reading import (
+    Reading,
+    apply_rules,
+    is_only_configuration,
+    require_health,
+)
 from multicast_harness._internal.workflows.case.recommendation import recommend_fix
 from multicast_harness._internal.workflows.case.regression import regression_text
 from multicast_harness._internal.workflows.case.report import build_report
@@ -120,6 +125,11 @@ def diagnose_site(
     # The material omits the files of a corosync that is installed but not in use.
     site = replace(site, inputs=material.inputs)
     simulation = _simulate(reading, observed, site, within_s, on_progress)
+    if within_s and is_only_configuration(material):
+        from multicast_harness._internal.workflows.case.configured_faults import with_configured_faults  # noqa: PLC0415  loads the change check
+
+        on_progress("checking the needs of the cluster")
+        simulation = with_configured_faults(simulation, site, reading)
     if simulation.findings or simulation.doubts:
         reading = apply_rules(material, predicted=simulation.findings, doubts=simulation.doubts)
     reading = require_health(reading)

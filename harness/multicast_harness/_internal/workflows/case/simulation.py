@@ -26,6 +26,7 @@ from multicast_harness._internal.workflows.case.attribution import (
     blocked_node,
     explained_causes,
     is_host_bridge,
+    node_port_title,
 )
 from multicast_harness._internal.workflows.case.forecast import (
     EXPIRED_S,
@@ -383,13 +384,12 @@ def _findings(
         if is_guessed and not is_observed:
             continue
         is_reliable = key != UNCLASSIFIED and not (is_new and (has_rival or is_guessed))
-        names = listed(list(dict.fromkeys(nodes))) if is_at_node and key == "trunk-lacks-vlan" else ""
         yield ModelFinding(
             cause=key,
             text=text if repair else text + _uncited(sites, predicted.plan, explanation),
             is_confirmed=result.reproduction.status is Status.REPRODUCED and is_reliable,
             sites=sites,
-            title=f"the switch port of {names} does not carry the cluster's VLAN" if names else "",
+            title=node_port_title(key, sites, predicted.plan),
             remedy=repair.fix.text if repair and is_new else "",
         )
 

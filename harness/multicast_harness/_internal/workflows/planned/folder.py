@@ -11,6 +11,7 @@ from pathlib import Path
 from multicast_harness._internal.errors import ExitCode, HarnessError
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.service_files import all_files
+from multicast_harness._internal.ingest.draft.progress import named_switches
 from multicast_harness._internal.ingest.file_parser import digest_of
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.output import (
@@ -21,6 +22,7 @@ from multicast_harness._internal.output import (
 )
 from multicast_harness._internal.site.changes import FilePatch, SiteChange, SwitchCommands
 from multicast_harness._internal.site.patches import apply_hunks, format_patch
+from multicast_harness._internal.workflows.emit.differences import apply_commands
 from multicast_harness._internal.workflows.planned.acceptances import intended_losses
 from multicast_harness._internal.workflows.planned.files import PlannedFiles, device_path, is_free_of_secrets
 from multicast_harness._internal.workflows.rollout.written_fix import (
@@ -31,6 +33,8 @@ from multicast_harness._internal.workflows.rollout.written_fix import (
     load_inputs,
     short_path,
     stored_name,
+    with_changed_files,
+    with_commit,
 )
 
 OPTION = "--write-fix"
@@ -113,6 +117,23 @@ def write_change(change: SiteChange, folder: Path) -> WrittenFix:
         accept_loss=tuple(dict.fromkeys(loss.selector for loss in losses)),
         accepted=tuple(dict.fromkeys(loss.reason for loss in losses)),
     )
+
+
+def planned_site(change: SiteChange, site: Site) -> Site:
+    """Return the site that a rehearsal would read if a change were written. Raises HarnessError."""
+    members = {member.name: member for member in all_files(site.inputs)}
+    changed: dict[str, Member] = {}
+    for edit in change.edits:
+        if not isinstance(edit, FilePatch | SwitchCommands) or not edit.file:
+            continue
+        member = members.get(edit.file) or _added_file(site, edit)
+        if isinstance(edit, FilePatch):
+            text = apply_hunks(member.text(), edit.hunks)
+        else:
+            switch = named_switches(site.switches)[edit.device]
+            text = apply_commands(switch, with_commit(switch, edit.commands)).text
+        changed[stored_name(site, member)] = member.with_text(text)
+    return with_changed_files(site, "planned", changed)
 
 
 def _added_file(site: Site, edit: FilePatch | SwitchCommands) -> Member:

@@ -203,4 +203,6 @@ def _is_shared(key: Key, expected: Settings) -> bool:
     """Return whether a setting may follow an expected one, because ports share the VLANs of their bridge."""
     if key in expected or key.name not in {"vid", "pvid"}:
         return False
+    if key.name == "pvid" and Key(key.interface, "id") in expected:
+        return True  # The tag of an internal port of Open vSwitch is also its untagged VLAN.
     return any(other[1:] == key[1:] or other.name in {"master", "vlan_filtering"} for other in expected)

@@ -10,7 +10,7 @@ from multicast_harness._internal.workflows.planned.network_settings import BRIDG
 
 _VALUES = {
     "mtu": r"mtu(?:bytes)?\W+(\d+)",
-    "id": r"(?:\b|_)id\W+(\d+)\b",
+    "id": r"(?:\b|_)(?:id|tag)\W+(\d+)\b",
     "mode": r"(?:\b|_)mode\W+([\w.-]+)",
     "pvid": r"bridge[-_](?:pvid|access)\s+(\d+)",
 }

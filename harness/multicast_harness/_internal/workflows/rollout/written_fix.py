@@ -115,7 +115,7 @@ def load_written_fix(folder: Path, old: Site) -> Site:
         else:
             member = originals.get(name) or _added_file(name, originals)
             changed[name] = member.with_text(_read(path))
-    return _with_changed_files(old, folder.as_posix(), changed)
+    return with_changed_files(old, folder.as_posix(), changed)
 
 
 def _read(path: Path) -> str:
@@ -166,7 +166,7 @@ def _added_file(name: str, originals: Mapping[str, Member]) -> Member:
     return added
 
 
-def _with_changed_files(old: Site, folder: str, changed: Mapping[str, Member]) -> Site:
+def with_changed_files(old: Site, folder: str, changed: Mapping[str, Member]) -> Site:
     """Return a copy of a site in which some files, given by their stored names, are replaced or added."""
     # The files of a host are read together only if they share a folder, so they all move to the new folder.
     moved = {_device_folder(name) for name, member in changed.items() if not _is_switch(old, member)} - {""}

@@ -14,6 +14,8 @@ from multicast_harness._internal.diagnostics.diagnosis.rule_types import Diagnos
 UNCLASSIFIED = "configuration-fault"
 """The cause key for a fault that the model finds but that matches no other known cause."""
 
+_SAME_AS_FILE = "the cause is confirmed if the running interface has the same setting as the file"
+
 QUERIER_CAUSES = (
     *("snooping-without-querier", "switches-keep-groups-apart", "querier-in-other-vlan"),
     *("querier-of-other-family", "querier-zero-source", "querier-too-slow", "queries-unanswered"),
@@ -26,7 +28,8 @@ class ModelFinding(DescribedFact):
     """A failure that the model predicts, with the key of its cause.
 
     ``is_confirmed`` is True if the prediction matches the observed symptom and does not depend on guessed
-    cabling. ``title`` and ``remedy`` replace the general wording of the cause, unless they are empty.
+    cabling. ``title`` and ``remedy`` replace the general wording of the cause, unless they are empty. So does
+    ``command``, which shows the suspect setting on the host of the site.
     """
 
     cause: str
@@ -35,6 +38,7 @@ class ModelFinding(DescribedFact):
     sites: tuple[FaultSite, ...] = ()
     title: str = ""
     remedy: str = ""
+    command: str = ""
 
     def describe(self) -> str:
         """Return the model's explanation."""
@@ -53,7 +57,14 @@ class PredictedFailures:
             if (fact.cause, fact.is_confirmed) == (self.cause, self.is_confirmed):
                 for site in fact.sites or (None,):
                     yield RuleFinding(
-                        text=fact.text, facts=(fact,), site=site, title=fact.title, remedy=fact.remedy
+                        text=fact.text,
+                        facts=(fact,),
+                        site=site,
+                        title=fact.title,
+                        remedy=fact.remedy,
+                        command=fact.command,
+                        at=f"on {site.host}" if site and fact.command else "",
+                        tells=_SAME_AS_FILE if fact.command else "",
                     )
 
 
@@ -64,7 +75,12 @@ def predicted(cause: str) -> Iterator[DiagnosisRule]:
         PredictedFailures(cause, is_confirmed=True),
         "the model reproduces the observed symptom from the configuration alone",
     )
-    yield rule(
+    yield unconfirmed(cause)
+
+
+def unconfirmed(cause: str) -> DiagnosisRule:
+    """Return the rule for a prediction that no observed symptom confirms."""
+    return rule(
         Weight.SUGGESTS,
         PredictedFailures(cause, is_confirmed=False),
         "a prediction that does not rule out other causes",

@@ -53,12 +53,12 @@ _COMMENT = re.compile(r"\s*[#!]+ *\w+ \w")
 _HARMLESS = re.compile(
     r"\s*#|\s*!|-- (?:Logs begin|Journal begins|No entries|Boot \w+ --)|[=*-]{2,} [\w .:/-]+ [=*-]{2,}$"
     r"|\s*(?:Building configuration|Current configuration|Last login:)"
-    r"|\s*(?:ct state |(?:destination|port)-unreachable,?$)"
+    r"|\s*(?:flush ruleset;?$|ct state |(?:destination|port)-unreachable,?$)"
 )
 """Matches lines that never indicate a problem.
 
-These are comments, headings, informational messages from journalctl or a terminal session, and the parts of
-nft scripts that name an error.
+These are comments, headings, informational messages from journalctl or a terminal session, the command
+with which an nft script starts, and the parts of such a script that name an error.
 """
 _HARMLESS_COMMAND = re.compile(
     r"(?:sudo )?(?:hostname|uname|date|uptime|whoami|pveversion|lsb_release|cat /etc/(?:os-release|hostname)"

@@ -21,7 +21,7 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.configured_s
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast import flow_findings as flows
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast import host_findings as hosts
 from multicast_harness._internal.diagnostics.diagnosis.topics.ports import port_findings as ports
-from multicast_harness._internal.diagnostics.diagnosis.topics.simulation import predicted
+from multicast_harness._internal.diagnostics.diagnosis.topics.simulation import predicted, unconfirmed
 from multicast_harness._internal.diagnostics.diagnosis.topics.vrrp import router_findings as routers
 
 W = Weight
@@ -135,6 +135,7 @@ ADDRESS_MISSING = define(
             "the prefix length determines which addresses a host regards as local"),
     *graded(addresses.find_other_bound_addresses, "the peers send to the address in the node list"),
     *graded(find_deviations(Part.ADDRESS), _NOT_APPLIED),
+    unconfirmed("address-missing"),
 )  # fmt: skip
 
 NO_ROUTE = define(

@@ -1,0 +1,186 @@
+"""Find the faults that configuration files imply, and their fixes, if the input shows no running state.
+
+The needs of the cluster, as a rehearsal evaluates them, take the place of an observed symptom. A change
+counts as a fix if the changed files meet a need that the original files do not, and impair no other need.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from itertools import islice
+
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.diagnostics.diagnosis.topics.simulation import UNCLASSIFIED, ModelFinding
+from multicast_harness._internal.errors import HarnessError
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.reporting.case import CaseFix, FixStep, Reproduction, ReproductionStatus
+from multicast_harness._internal.site.changes import FilePatch, SiteChange
+from multicast_harness._internal.workflows.case.attribution import attributed_cause, node_port_title
+from multicast_harness._internal.workflows.case.host_corrections import HostCorrection, host_corrections
+from multicast_harness._internal.workflows.case.reading import Reading
+from multicast_harness._internal.workflows.case.repair import Repair, untested_repairs
+from multicast_harness._internal.workflows.case.simulation import MODEL, Simulation
+from multicast_harness._internal.workflows.planned.apply import apply_change
+from multicast_harness._internal.workflows.planned.folder import planned_site
+from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment, NeedResult
+from multicast_harness._internal.workflows.rollout.needs.catalogue import QUORUM, SSH
+from multicast_harness._internal.workflows.rollout.needs.delivery import Health
+from multicast_harness._internal.workflows.rollout.needs.versions import resolve_versions
+
+_NOT_DIAGNOSED = frozenset({QUORUM, SSH, "api"})
+"""Quorum follows from the links, and a healthy cluster may block the management ports on purpose."""
+_MAX_SWITCH_CHANGES = 8
+_TEXT = "The input shows no running state to reproduce, but the configuration files imply a fault."
+
+
+def with_configured_faults(simulation: Simulation, site: Site, reading: Reading) -> Simulation:
+    """Add the faults that the cluster's needs show to the result of the model."""
+    try:
+        site.check()
+        check = _NeedsCheck(site)
+    except HarnessError:  # There is no cluster, or the model has already reported the error.
+        return simulation
+    if not check.unmet:
+        return simulation
+    # Correcting the odd node takes precedence over adapting the switches to it.
+    if corrections := check.choose_corrections():
+        repair = _host_repair(corrections, site)
+        return check.with_repair(simulation, repair, reading, [each.problem for each in corrections])
+    broken = [need for need in check.unmet.values() if need.health is Health.BROKEN and not need.is_guess]
+    if not broken or (simulation.repair and simulation.findings):
+        return simulation
+    repairs = [simulation.repair] if simulation.repair else []
+    if simulation.forecast is not None and not repairs:
+        repairs += islice(untested_repairs(simulation.forecast, broken[0].reason), _MAX_SWITCH_CHANGES)
+    for repair in repairs:
+        if check.restored_needs(repair.fix.change):
+            return check.with_repair(simulation, repair, reading)
+    return _without_repair(simulation, _describe(broken), reading)
+
+
+class _NeedsCheck:
+    """The needs of a site before and after changes. ``unmet`` holds those that are not healthy before."""
+
+    def __init__(self, site: Site) -> None:
+        self._site = site
+        self._versions = resolve_versions((site, site))
+        self._needs = Assessment(self._versions.states[0]).needs
+        self._restored: dict[str, list[str]] = {}
+        self.unmet = {
+            name: need
+            for name, need in self._needs.items()
+            if need.health is not Health.HEALTHY and name not in _NOT_DIAGNOSED
+        }
+
+    def restored_needs(self, change: SiteChange) -> list[str]:
+        """Return the needs that a change makes healthy. There are none if it impairs a need."""
+        key = repr(change.edits)
+        if key not in self._restored:
+            self._restored[key] = self._evaluate(apply_change(change, self._site))
+        return self._restored[key]
+
+    def _evaluate(self, applied: SiteChange) -> list[str]:
+        if applied.obstacles:
+            return []
+        try:
+            versions = resolve_versions((self._site, planned_site(applied, self._site)))
+        except HarnessError:
+            return []
+        after = Assessment(versions.states[1]).needs
+        if any(need.is_worse_than(self._needs.get(name)) for name, need in after.items()):
+            return []
+        return [name for name in self.unmet if name in after and after[name].health is Health.HEALTHY]
+
+    def choose_corrections(self) -> list[HostCorrection]:
+        """Return the corrections to host files that restore a need, alone or else all together."""
+        candidates = host_corrections(self._versions.states[0])
+        chosen: list[HostCorrection] = []
+        restored: set[str] = set()
+        for correction in candidates:
+            names = self.restored_needs(_host_change([correction], self._site))
+            if restored.intersection(names):
+                # Each of two nodes differs from the other, and the files do not show which is right.
+                return []
+            restored.update(names)
+            chosen += [correction] if names else []
+        chosen = chosen or candidates
+        return chosen if chosen and self.restored_needs(_host_change(chosen, self._site)) else []
+
+    def with_repair(
+        self, simulation: Simulation, repair: Repair, reading: Reading, titles: Sequence[str] = ()
+    ) -> Simulation:
+        """Return a result with a finding for each change in a repair. ``titles`` names faults of hosts."""
+        names = self.restored_needs(repair.fix.change)
+        failure = _describe([self.unmet[name] for name in names])
+        text = f"according to the files, {failure}; this no longer applies if you {repair.fix.text}"
+        known = [cause.key for cause in reading.faults]
+        findings = []
+        for index, (keys, sites) in enumerate(repair.causes):
+            cause = attributed_cause(keys, known, None)
+            finding = ModelFinding(
+                cause=cause, text=text, is_confirmed=False, sites=sites, remedy=repair.fix.text
+            )
+            if titles:
+                finding = replace(finding, title=titles[index], command="ip -d address")
+            elif simulation.plan is not None:
+                finding = replace(finding, title=node_port_title(cause, sites, simulation.plan))
+            findings.append(finding)
+        if repair is not simulation.repair:
+            # The model's forecast lacks this fault or blames another device, so its remarks do not apply.
+            guesses = self._versions.assumptions
+            kept = tuple(guess for guess in guesses if guess.code is not AssumptionCode.FENCING_POLICY)
+            simulation = replace(simulation, reproduction=_reproduction(failure), assumptions=kept)
+        others = (need for name, need in self.unmet.items() if name not in names)
+        remaining = tuple(_describe([need]) for need in others if need.health is Health.BROKEN)
+        repair = replace(repair, fix=replace(repair.fix, is_verified=False, remaining=remaining))
+        return replace(simulation, repair=repair, findings=tuple(findings), doubts=())
+
+
+def _host_change(corrections: Sequence[HostCorrection], site: Site) -> SiteChange:
+    """Return the file patches for some corrections, without the commands that specify them."""
+    applied = apply_change(SiteChange(edits=tuple(each.edit for each in corrections)), site)
+    return replace(applied, edits=tuple(edit for edit in applied.edits if isinstance(edit, FilePatch)))
+
+
+def _host_repair(corrections: Sequence[HostCorrection], site: Site) -> Repair:
+    change = _host_change(corrections, site)
+    steps = []
+    for patch in change.edits:
+        assert isinstance(patch, FilePatch)
+        lines: list[str] = []
+        for hunk in patch.hunks:
+            lines += (f"- {line.strip()}" for line in hunk.removed)
+            lines += (f"+ {line.strip()}" for line in hunk.added)
+        text = f"edit {patch.path or patch.file}, and apply the network configuration"
+        steps.append(FixStep(device=patch.device, text=text, persist=tuple(lines)))
+    text = ", and ".join(each.remedy for each in corrections)
+    return Repair(
+        fix=CaseFix(text=text, is_verified=False, steps=tuple(steps), change=change),
+        variant=None,
+        causes=tuple((each.keys, (each.site,)) for each in corrections),
+    )
+
+
+def _without_repair(simulation: Simulation, failure: str, reading: Reading) -> Simulation:
+    """Report a broken need that no change restores. It is a cause only if the model fails as well."""
+    text = f"according to the files, {failure}"
+    if simulation.forecast is None or simulation.forecast.failure is None:
+        doubt = AssumptionCode.PREDICTED_FAILURE.assumption(file=MODEL, reason=text)
+        return replace(simulation, reproduction=_reproduction(failure), doubts=(doubt, *simulation.doubts))
+    if simulation.findings or reading.faults:
+        return simulation
+    finding = ModelFinding(cause=UNCLASSIFIED, text=text, is_confirmed=False)
+    return replace(simulation, findings=(finding,), doubts=())
+
+
+def _describe(needs: Sequence[NeedResult]) -> str:
+    sentences = []
+    for need in needs:
+        state = "may be broken" if need.health is Health.UNKNOWN else f"is {need.health}"
+        sentences.append(f"{need.title} {state}: {need.reason}")
+    return "; ".join(sentences)
+
+
+def _reproduction(failure: str) -> Reproduction:
+    return Reproduction(status=ReproductionStatus.NOT_ATTEMPTED, text=_TEXT, predicted=failure)
