@@ -128,11 +128,17 @@ def test_platform_without_an_editor_gets_a_patch_and_untested_commands() -> None
     assert not new.switches[0].device.ports["1/1/2"].is_down
 
 
-def test_file_with_a_secret_becomes_a_patch_and_its_wrong_address_is_accepted() -> None:
+def test_printed_command_accepts_the_loss_of_the_wrong_lag_mode() -> None:
+    broken("lacp-mikrotik", "*.rsc", "mode=802.3ad", "mode=balance-xor")
+    written = write_fix(diagnose_case(["old"]).change, "new")
+    assert written.command == "mcast rehearse old new --accept-loss crs:bond-pve1"
+
+
+def test_file_with_a_secret_becomes_a_patch() -> None:
     path = broken("lacp-mikrotik", "pve2/etc/network/interfaces", ".12/24", ".22/24\n\twpa-psk hunter2")
     edit = HostCommands(device="pve2", commands=("ip address add 10.44.10.12/24 dev vmbr0.10",))
     written = write_fix(applied(edit, *map(str, Path("old").iterdir())), "new")
-    assert written.command == "mcast rehearse new/mcast-fix.json new --accept-loss pve2:vmbr0.10"
+    assert written.command == "mcast rehearse new/mcast-fix.json new"
     assert written.files == (Path("new/pve2/etc/network/interfaces.patch"),)
     assert "hunter2" not in written_text()
     _, new = read_snapshots(written.old, written.new)

@@ -37,7 +37,7 @@ def application_instructions(transition: Transition) -> Instructions:
             path = f"/etc/keepalived/{name}"
         else:
             path = f"/etc/pve/{name}" if before.setting.is_proxmox else f"/etc/ceph/{name}"
-        change = FileChange(path=path, old=old and old.text, new=new.text, source=new.source)
+        change = FileChange(path=path, old=old.text if old else None, new=new.text, source=new.source)
         found = found.then(_keepalived(host, change) if name == KEEPALIVED_CONF else _ceph(before, change))
     return found
 

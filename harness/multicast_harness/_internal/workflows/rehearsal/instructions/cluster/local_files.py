@@ -87,7 +87,8 @@ def copy_instructions(transition: Transition) -> Instructions:
     commands, checks, undo, reloads, obstacles = [], [], [], [], []
     for node in nodes:
         old, new = before.files.get(node), after.files[node]
-        change = FileChange(path=local_path(new), old=old and file_text(old), new=file_text(new))
+        old_text = None if old is None else file_text(old)
+        change = FileChange(path=local_path(new), old=old_text, new=file_text(new))
         if not change.has_effect:
             continue
         commands.append(install_block(node, change))
