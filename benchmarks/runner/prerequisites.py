@@ -10,10 +10,12 @@ from importlib.util import find_spec
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.errors import HarnessError
 
+from benchmarks.agreement.runbook_lab.machine import TOOLS
 from benchmarks.runner.index import Benchmark
 from tests.reference.machine import IFUPDOWN2
 
 _BACKENDS = {"labs": backends.DEFAULT, "kernel": backends.VIRTUAL}
+_UNPACKED = {"ifupdown2": IFUPDOWN2, "node-tools": TOOLS}
 
 
 def find_skip_reason(benchmark: Benchmark) -> str:
@@ -29,8 +31,8 @@ def _describe_missing(need: str) -> str:
         return _describe_unusable_backend(_BACKENDS[need])
     if need == "root":
         return _describe_missing("labs") or ("needs root; fix: run as root" if os.geteuid() else "")
-    if need == "ifupdown2":
-        return "" if IFUPDOWN2.exists() else "ifupdown2 has not been unpacked; fix: run .ci/ifupdown2"
+    if need in _UNPACKED:
+        return "" if _UNPACKED[need].exists() else f"{need} has not been unpacked; fix: run .ci/{need}"
     if need.startswith("python:"):
         package = need.removeprefix("python:")
         return "" if find_spec(package) else f"{package} is missing; fix: .venv/bin/pip install {package}"

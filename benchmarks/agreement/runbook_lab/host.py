@@ -27,8 +27,9 @@ enabled=false
 [logging]
 level=WARN
 """
-# NetworkManager and systemd-networkd do not wait for udev if /sys is read-only.
-_WITHOUT_UDEV = "exec unshare -m sh -c 'mount -o remount,bind,ro /sys && exec {}'"
+# NetworkManager and systemd-networkd do not wait for udev if /sys is read-only. The devices stay writable.
+_PROTECT_SYS = "mount --bind /sys/devices /sys/devices; mount -o remount,bind,ro /sys"
+_WITHOUT_UDEV = "exec unshare -m sh -ec '" + _PROTECT_SYS + "; exec {}'"
 # Real-time processes have no timer slack, and locking memory is slow in User Mode Linux.
 _UNPRIVILEGED = "exec setpriv --bounding-set -sys_nice,-ipc_lock,-sys_resource"
 _CAUSED_BY_THE_LAB = re.compile("Could not (set SCHED_RR|set priority|increase RLIMIT_MEMLOCK|lock memory)")

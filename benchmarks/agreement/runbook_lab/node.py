@@ -42,7 +42,7 @@ cd /
 echo ready
 exec env --ignore-signal=CHLD sleep infinity
 """
-_PASTE = """PS1= PS2=; set -E; trap 'echo "exit status $? of: $BASH_COMMAND" >&2; paste_status=1' ERR
+_PASTE = """PS1= PS2=; set -E; trap 'echo "status $? of: ${{BASH_COMMAND::80}}" >&2; paste_status=1' ERR
 {text}
 echo "end of paste: ${{paste_status:-0}}"
 """

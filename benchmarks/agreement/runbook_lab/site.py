@@ -2,14 +2,14 @@
 
 The folder contains corosync.conf, HOST/etc/... for each host, one file for each switch, and optionally
 cluster.fw. A port's description names the other end of its cable, as in "pve1 eno1". Without switch files,
-the adapters of the same name share an unmanaged switch, except that ens1f0 and ens1f1 form a full mesh.
+the first adapters of all hosts share an unmanaged switch, and so do the second adapters. In a mesh, ens1f0
+is connected to ens1f1 of the next host.
 """
 
 from __future__ import annotations
 
 import re
 import time
-from itertools import combinations
 from pathlib import Path
 
 from benchmarks.agreement.runbook_lab import LabError, certificates, corosync_conf, system
@@ -38,6 +38,7 @@ _CLUSTER_UNITS = (
     "pve-ha-crm",
     "pve-ha-lrm",
 )
+_PACEMAKER_PROGRAMS = ("sbin/pacemakerd", "sbin/pcs", "sbin/crm_mon", "sbin/crm_attribute", "sbin/cibadmin")
 _LINK_UP_S = 8
 
 
@@ -57,7 +58,7 @@ class Site:
         stand_ins = ["bin/systemctl", "bin/udevadm"]
         if stack == PROXMOX:
             stand_ins += ["bin/pvecm", "sbin/ha-manager", "sbin/pve-firewall"]
-        programs.overlay_usr(stand_ins)
+        programs.overlay_usr(stand_ins, hidden=() if stack == PACEMAKER else _PACEMAKER_PROGRAMS)
         config = (folder / "corosync.conf").read_text()
         names = [node["name"] for node in corosync_conf.nodes(corosync_conf.parse(config))]
         self.hosts = {
@@ -103,19 +104,25 @@ class Site:
         unmanaged: dict[Bridge, Settings] = {}
         adapters = {name: _find_adapters(name, hardware) for name in self.hosts}
         if not self.switches:
-            for adapter in sorted(set().union(*adapters.values()) - set(_MESH)):
-                bridge, settings = Bridge(f"hub-{adapter}"), Settings(vlans=set(range(1, 101)))
+            switched = {name: sorted(adapters[name] - set(_MESH)) for name in self.hosts}
+            for index in range(max(map(len, switched.values()))):
+                bridge, settings = Bridge(f"unmanaged{index}"), Settings(vlans=set(range(1, 101)))
                 unmanaged[bridge] = settings
-                for name in (name for name in self.hosts if adapter in adapters[name]):
+                for name in (name for name in self.hosts if index < len(switched[name])):
                     settings.ports[name] = Port(mtu=9216, untagged=1, tagged=frozenset(settings.vlans - {1}))
-                    cables.append((name, adapter, bridge.name, bridge.add_port(name)))
-        free = {name: [adapter for adapter in _MESH if adapter in adapters[name]] for name in self.hosts}
-        for first, second in combinations(self.hosts, 2):
-            if free[first] and free[second]:
-                cables.append((first, free[first].pop(0), second, free[second].pop(0)))
+                    cables.append((name, switched[name][index], bridge.name, bridge.add_port(name)))
+        ring = [name for name in self.hosts if _MESH[0] in adapters[name]]
+        for name, following in zip(ring, ring[1:] + ring[:1], strict=True):
+            cables.append((name, _MESH[0], following, _MESH[1]))
 
         line = "link add {1} netns {0} type veth peer name {3} netns {2}\n"
         system.require(["ip", "-batch", "-"], "".join(line.format(*cable) for cable in cables))
+        # Without a queue, a veth device tells the sender that its peer has dropped a frame. Kronosnet would
+        # then repeat an oversized probe forever.
+        for name in self.hosts:
+            ends = [end for cable in cables for end in (cable[:2], cable[2:]) if end[0] == name]
+            lines = [f"qdisc add dev {adapter} root pfifo_fast\n" for _, adapter in ends]
+            system.require(["tc", "-n", name, "-batch", "-"], "".join(lines))
         for switch in self.switches.values():
             switch.bridge.apply(switch.interpreter.settings())
         for bridge, settings in unmanaged.items():

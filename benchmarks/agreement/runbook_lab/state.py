@@ -7,9 +7,10 @@ import re
 import time
 from collections.abc import Iterator
 from difflib import unified_diff
+from itertools import groupby
 from pathlib import Path
 
-from benchmarks.agreement.runbook_lab import corosync_conf
+from benchmarks.agreement.runbook_lab import corosync_conf, system
 from benchmarks.agreement.runbook_lab.host import Host
 from benchmarks.agreement.runbook_lab.site import Site
 
@@ -20,16 +21,30 @@ _LINK_OPTIONS = (
     *("id", "mode", "ad_lacp_rate", "xmit_hash_policy", "miimon", "primary", "min_links"),
     *("vlan_filtering", "stp_state", "mcast_snooping", "mcast_querier"),
 )
-# Certificates are random. Their effect shows in the votes of the quorum device.
-_IGNORED_FILES = re.compile(r"/etc/(ld\.so\.cache|alternatives/|corosync/(qdevice|qnetd)/)")
+# Certificates are random, and their effect shows in the votes. ifreload writes its own table of VRFs.
+_IGNORED_FILES = re.compile(
+    r"/etc/(ld\.so\.cache|alternatives/|corosync/(qdevice|qnetd)/|.*ifupdown2_vrf_map)"
+)
 # config_version may only increase, so an undo cannot restore it. All nodes must agree on it instead.
 _VERSION = "config_version"
 _COROSYNC_KEYS = re.compile(r"(totem|quorum|nodelist\.node|runtime\.config)\.")
-# Up to version 3.1.10, corosync derives these timers from the token only when it starts.
-_DERIVED_AT_START = re.compile(r"runtime\.config\.totem\.interface\.\d\.knet_ping_")
+# Corosync derives these keys only when it starts. A reload keeps the timers and drops the address.
+_DERIVED_AT_START = re.compile(r"(runtime\.config\.)?totem\.interface\.\d\.(knet_ping_|bindnetaddr)")
+_IPTABLES_LINE = re.compile(r"-A|:(?!\w+ ACCEPT)")
+_ZONE_DISPATCH = re.compile(r'(\wifname "\S+" )(goto \w+_\w+|accept)')
 _MULTICAST_WATCH_S = 300
 """Longer than the 260 s after which a switch forgets a group that has no querier."""
 _UNICAST_WATCH_S = 30
+_JOIN_GROUP = """
+import ctypes, os
+cpg, handle = ctypes.CDLL("libcpg.so.4"), ctypes.c_uint64()
+on_event = ctypes.CFUNCTYPE(None)(lambda: os._exit(0))
+if cpg.cpg_initialize(ctypes.byref(handle), (type(on_event) * 2)(on_event, on_event)) == 1:
+    cpg.cpg_join(handle, bytes([3, 0, 0, 0]) + b"lab".ljust(128, bytes(1)))
+    cpg.cpg_dispatch(handle, 1)
+os._exit(1)
+"""
+"""A program that joins a process group, and succeeds when corosync has delivered its join message."""
 
 
 def record(site: Site, *, with_membership: bool = True) -> State:
@@ -96,13 +111,17 @@ def _rules(host: Host) -> list[str]:
     """Return the loaded rules, without the empty built-in chains of iptables that accept everything."""
     lines = []
     for tool in ("iptables", "ip6tables"):
-        for line in host.require(f"{tool}-save").splitlines():
-            if line.startswith(("-A", ":")) and not re.match(r":\w+ ACCEPT", line):
-                lines.append(f"{tool} {line.partition(' [')[0]}")
+        listed = filter(_IPTABLES_LINE.match, host.require(f"{tool}-save").splitlines())
+        lines += [f"{tool} {line.partition(' [')[0]}" for line in listed]
     tables = host.require("nft --stateless list ruleset 2>/dev/null").split("table ")[1:]
     for table in sorted(tables):
-        if not re.match("ip6? (filter|nat|mangle|raw) ", table):
-            lines += filter(None, map(str.strip, table.splitlines()))
+        if re.match("ip6? (filter|nat|mangle|raw) ", table):
+            continue
+        # firewalld lists the interfaces of a zone in the order in which it learnt about them.
+        listed = filter(None, map(str.strip, table.splitlines()))
+        for is_dispatch, run in groupby(listed, lambda line: bool(_ZONE_DISPATCH.fullmatch(line))):
+            rules = list(run)
+            lines += sorted(rules) if is_dispatch else rules
     return lines
 
 
@@ -128,13 +147,21 @@ def find_symptoms(site: Site) -> list[str]:
     since_s = time.monotonic()
     is_multicast = site.nodes[0].config["totem"].get("transport") == "udp"
     time.sleep(_MULTICAST_WATCH_S if is_multicast else _UNICAST_WATCH_S)
-    symptoms = []
+    # An idle ring only passes its unicast token. A node that misses a message cannot deliver the next one.
+    stalled = {node.name for node in [*site.nodes, site.nodes[0]] if not _delivers_message(node)}
+    if stalled:
+        time.sleep(_UNICAST_WATCH_S)
+    symptoms = [f"{name} delivers no messages" for name in sorted(stalled)]
     for node in site.nodes:
         symptoms += [f"{node.name} {symptom}" for symptom in _node_symptoms(site, node, since_s)]
     for file in ("/etc/corosync/corosync.conf", "/etc/pve/corosync.conf"):
         if len({corosync_conf.version(node.read(file)) for node in site.nodes}) > 1:
             symptoms.append(f"the nodes have different versions of {file}")
     return symptoms
+
+
+def _delivers_message(node: Host) -> bool:
+    return system.run(node.command("python3", "-ISc", _JOIN_GROUP), timeout_s=10).status == 0
 
 
 def _node_symptoms(site: Site, node: Host, since_s: float) -> Iterator[str]:

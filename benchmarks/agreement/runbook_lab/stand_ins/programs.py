@@ -28,7 +28,7 @@ unknown_usages: list[str] = []
 """The calls that a stand-in has rejected. A script may hide such a failure, but the lab must report it."""
 
 
-def overlay_usr(programs: Iterable[str]) -> None:
+def overlay_usr(programs: Iterable[str], hidden: Iterable[str]) -> None:
     """Mount the unpacked packages and the given stand-ins, such as "bin/systemctl", over the guest's /usr."""
     top = Path("/run/usr")
     for program in programs:
@@ -38,7 +38,7 @@ def overlay_usr(programs: Iterable[str]) -> None:
     Path("/run/usr-work").mkdir()
     options = f"lowerdir={system.TOOLS.resolve()}/usr:/usr,upperdir={top},workdir=/run/usr-work"
     system.mount("overlay", "/usr", "overlay", options=options)
-    for program in _HIDDEN:
+    for program in (*_HIDDEN, *hidden):
         Path("/usr", program).unlink(missing_ok=True)
 
 

@@ -241,6 +241,8 @@ class ServiceManager:
                 return Result(0 if "enabled\n" in lines else 1, "".join(lines))
             case "list-unit-files":
                 return Result(0, "".join(f"{name}.service enabled enabled\n" for name in self.units))
+            case "is-system-running":
+                return Result(0, "running\n")
             case "daemon-reload":
                 return Result(0)
         return None

@@ -121,6 +121,20 @@ class Cisco:
                 return f"interface {known}{number}"
         raise CommandError(f"invalid interface: {name}")
 
+    def _interfaces(self, text: str) -> list[str]:
+        """Expand a list of interfaces, such as "range Gi1/0/1 - 3, Gi1/0/7" or "Ethernet1-3,7"."""
+        if self._platform == "ios" and not text.startswith("range "):
+            return [self._interface(text)]
+        headers, prefix = [], ""
+        for part in text.removeprefix("range ").replace(" ", "").split(","):
+            found = re.fullmatch(r"(.*?)(\d+)(?:-(\d+))?", part)
+            if not found:
+                raise CommandError(f"invalid interface: {part}")
+            prefix = found[1] or prefix
+            numbers = range(int(found[2]), int(found[3] or found[2]) + 1)
+            headers += [self._interface(f"{prefix}{number}") for number in numbers]
+        return headers
+
     def _change_sections(self, line: str) -> bool:
         """Open or remove sections. Return False if the line does neither."""
         command = line.removeprefix("no ")
@@ -137,7 +151,7 @@ class Cisco:
                 self._open = [command]
             return True
         if found := re.fullmatch("interface (.+)", command):
-            headers = [self._interface(found[1])]
+            headers = self._interfaces(found[1])
         elif found := re.fullmatch(r"(vlan|vlan configuration) ([\d,-]+)", command):
             headers = [f"{found[1]} {vlan}" for vlan in sorted(parse_vlans(found[2]))]
         else:
@@ -263,6 +277,8 @@ class Cisco:
 
     def _show(self, line: str) -> str:
         command, _, pipe = line.partition(" | ")
+        if self._platform == "eos" and command.startswith("show running-config section "):
+            command, pipe = "show running-config", command.removeprefix("show running-config ")
         lines = self._lines(has_numbers=True)
         if found := re.fullmatch("show running-config interfaces? (.+)", command):
             lines = _select_sections(lines, f"^{self._interface(found[1])}$")

@@ -36,7 +36,7 @@ _MENUS: dict[str, _Item] = {
     "/ip route": {"gateway": ""},
     "/system identity": {"name": ""},
 }
-_COMMON = {"comment": "", "disabled": "no"}
+_COMMON = {"comment": "", "disabled": "no", "dynamic": "no"}
 _LISTS = ("tagged", "untagged", "slaves")
 
 
