@@ -134,7 +134,7 @@ MOVED_SINCE_E6DBEE6: dict[str, str] = {
     "cli._assumption_options": "cli.shared.assumption_options",
     "cli._inputs": "cli.shared.inputs",
     "cli._junit": "cli.scenarios.junit",
-    "cli._snapshots": "workflows.rollout.snapshot_files",
+    "cli._snapshots": "workflows.rollout.inputs.snapshot_files",
     "cli._valid_draft": "workflows.valid_draft",
     "cli.advice": "workflows.advice",
     "cli.capture": "cli.lab.capture",

@@ -27,8 +27,8 @@ from multicast_harness._internal.site.changes import (
 )
 from multicast_harness._internal.workflows.planned.apply import apply_change
 from multicast_harness._internal.workflows.rehearsal.recorded_state import with_recorded_state
+from multicast_harness._internal.workflows.rollout.inputs.snapshot_files import read_snapshots
 from multicast_harness._internal.workflows.rollout.needs.versions import resolve_versions
-from multicast_harness._internal.workflows.rollout.snapshot_files import read_snapshots
 
 LAYOUTS = Path(__file__).parents[4] / "benchmarks/layouts"
 PORT = "GigabitEthernet1/0/8"

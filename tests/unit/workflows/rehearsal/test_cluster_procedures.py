@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 from multicast_harness import rehearse
 from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.workflows.rollout.inputs.snapshot_files import read_snapshots
 from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment
 from multicast_harness._internal.workflows.rollout.needs.versions import resolve_versions
 from multicast_harness._internal.workflows.rollout.ordering.procedures import (
@@ -13,7 +14,6 @@ from multicast_harness._internal.workflows.rollout.ordering.procedures import (
 )
 from multicast_harness._internal.workflows.rollout.ordering.search import Goal, OrderSearch
 from multicast_harness._internal.workflows.rollout.ordering.syntax import StepParser
-from multicast_harness._internal.workflows.rollout.snapshot_files import read_snapshots
 
 from tests.unit.workflows.rehearsal.generated_sites import (
     QUORUM_DEVICE,

@@ -3,6 +3,7 @@
 from pathlib import Path
 
 import pytest
+from multicast_harness._internal.workflows.rollout.inputs.snapshot_files import read_snapshots
 from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment
 from multicast_harness._internal.workflows.rollout.needs.versions import resolve_versions
 from multicast_harness._internal.workflows.rollout.ordering.procedures import (
@@ -13,7 +14,6 @@ from multicast_harness._internal.workflows.rollout.ordering.procedures import (
 from multicast_harness._internal.workflows.rollout.ordering.search import Goal, OrderSearch
 from multicast_harness._internal.workflows.rollout.ordering.steps import perform
 from multicast_harness._internal.workflows.rollout.ordering.syntax import StepError, StepParser, split_step
-from multicast_harness._internal.workflows.rollout.snapshot_files import read_snapshots
 
 from benchmarks.accuracy.rollout_cases.development import PROCEDURES
 

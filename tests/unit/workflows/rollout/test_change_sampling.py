@@ -8,7 +8,7 @@ from click.testing import CliRunner
 from multicast_harness._internal.cli.configs.check_change import command
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.workflows.rollout.gate import ChangeCheck
-from multicast_harness._internal.workflows.rollout.snapshot_files import read_snapshots
+from multicast_harness._internal.workflows.rollout.inputs.snapshot_files import read_snapshots
 
 from benchmarks.speed.change_scale import LAYOUTS, Size, write_site
 

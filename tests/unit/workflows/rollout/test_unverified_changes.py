@@ -352,7 +352,9 @@ def with_totem(setting):
 
 def test_other_cluster_settings_are_unverified(check):
     code, report = check(with_totem("rrp_mode: passive"))
-    assert (code, places(report)) == (ExitCode.UNVERIFIED, [("new/corosync.conf", 3)])
+    assert code is ExitCode.UNVERIFIED
+    # The second finding is the restart that this setting requires.
+    assert places(report) == [("new/corosync.conf", 3), ("new/corosync.conf", 0)]
 
 
 @pytest.mark.parametrize(("blocked", "expected"), [(5605, ExitCode.FAILED), (5705, ExitCode.PASSED)])

@@ -10,9 +10,9 @@ from multicast_harness._internal.site.changes import FilePatch, SiteChange, Swit
 from multicast_harness._internal.site.names import match_device_name, match_port_name
 from multicast_harness._internal.workflows.emit.comparison import UNTAGGED_VLAN
 from multicast_harness._internal.workflows.rollout.gate import ChangeCheck
+from multicast_harness._internal.workflows.rollout.inputs.snapshot_files import read_snapshots
 from multicast_harness._internal.workflows.rollout.losses import ConnectivityLoss
 from multicast_harness._internal.workflows.rollout.needs_check import NeedOptions
-from multicast_harness._internal.workflows.rollout.snapshot_files import read_snapshots
 
 _REPLACED = frozenset({UNTAGGED_VLAN, "lacp"})
 """The port settings whose old value cannot stay beside the new value."""

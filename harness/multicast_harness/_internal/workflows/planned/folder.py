@@ -25,7 +25,7 @@ from multicast_harness._internal.site.patches import apply_hunks, format_patch
 from multicast_harness._internal.workflows.emit.differences import apply_commands
 from multicast_harness._internal.workflows.planned.acceptances import intended_losses
 from multicast_harness._internal.workflows.planned.files import PlannedFiles, device_path, is_free_of_secrets
-from multicast_harness._internal.workflows.rollout.written_fix import (
+from multicast_harness._internal.workflows.rollout.inputs.written_fix import (
     COMMANDS,
     INDEX,
     PATCH,

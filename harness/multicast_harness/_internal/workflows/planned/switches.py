@@ -35,7 +35,7 @@ from multicast_harness._internal.workflows.planned.switch_edits import (
     text_edits,
     with_appended_commands,
 )
-from multicast_harness._internal.workflows.rollout.written_fix import with_commit
+from multicast_harness._internal.workflows.rollout.inputs.written_fix import with_commit
 
 _USUAL_PREFIX = 24
 

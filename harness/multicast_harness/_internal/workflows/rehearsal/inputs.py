@@ -18,12 +18,12 @@ from multicast_harness._internal.workflows.rehearsal.intermediate_states import 
 )
 from multicast_harness._internal.workflows.rehearsal.recorded_state import with_recorded_state
 from multicast_harness._internal.workflows.rollout.cluster_versions import NoClusterError
+from multicast_harness._internal.workflows.rollout.inputs.snapshot_files import read_snapshots
 from multicast_harness._internal.workflows.rollout.needs.state import SiteState
 from multicast_harness._internal.workflows.rollout.needs.versions import resolve_versions
 from multicast_harness._internal.workflows.rollout.needs_check import NeedOptions, cluster_file_name
 from multicast_harness._internal.workflows.rollout.ordering.procedures import Procedure
 from multicast_harness._internal.workflows.rollout.ordering.syntax import StepParser
-from multicast_harness._internal.workflows.rollout.snapshot_files import read_snapshots
 from multicast_harness._internal.workflows.tickets.check import CommandFile
 
 

@@ -19,8 +19,8 @@ from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.draft.redaction import redacted_lines
 from multicast_harness._internal.ingest.file_parser import FileParser, InputFile
 from multicast_harness._internal.ingest.host_inputs import RunningState
+from multicast_harness._internal.workflows.rollout.inputs.snapshot_files import read_file
 from multicast_harness._internal.workflows.rollout.pairing import pair_files
-from multicast_harness._internal.workflows.rollout.snapshot_files import read_file
 
 IsRepaired = Callable[[Sequence[InputFile]], bool]
 

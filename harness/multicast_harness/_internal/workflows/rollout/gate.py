@@ -43,6 +43,7 @@ from multicast_harness._internal.workflows.rollout.hosts import cluster_lines
 from multicast_harness._internal.workflows.rollout.hosts.changes import host_findings
 from multicast_harness._internal.workflows.rollout.hosts.firewall_lines import firewall_findings
 from multicast_harness._internal.workflows.rollout.ignored_changes import ignored_change_notes
+from multicast_harness._internal.workflows.rollout.inputs.snapshot_files import input_findings
 from multicast_harness._internal.workflows.rollout.inventory import Inventory
 from multicast_harness._internal.workflows.rollout.line_diff import Change, Unverified
 from multicast_harness._internal.workflows.rollout.losses import ConnectivityLoss
@@ -72,7 +73,6 @@ from multicast_harness._internal.workflows.rollout.site import (
     planned_site,
     switch_pairs,
 )
-from multicast_harness._internal.workflows.rollout.snapshot_files import input_findings
 from multicast_harness._internal.workflows.rollout.switches.change import is_setting
 from multicast_harness._internal.workflows.rollout.switches.comparison import SwitchComparison
 from multicast_harness._internal.workflows.rollout.switches.multicast_settings import is_multicast_change

@@ -24,8 +24,8 @@ from multicast_harness._internal.ingest.tickets.routeros import RouterOsEditor
 from multicast_harness._internal.ingest.tickets.status import Outcome
 from multicast_harness._internal.workflows.rollout.blame import Culprit
 from multicast_harness._internal.workflows.rollout.gate import Result
+from multicast_harness._internal.workflows.rollout.inputs.snapshot_files import read_file
 from multicast_harness._internal.workflows.rollout.network_models import Network
-from multicast_harness._internal.workflows.rollout.snapshot_files import read_file
 
 Check = Callable[[Site, Site], Result]
 _Lines = list[tuple[str, Entry]]

@@ -39,11 +39,11 @@ from multicast_harness._internal.workflows.rollout.hosts.state import (
     Surroundings,
 )
 from multicast_harness._internal.workflows.rollout.hosts.validation import new_invalid_options
+from multicast_harness._internal.workflows.rollout.inputs.snapshot_files import UNNAMED_HOST
 from multicast_harness._internal.workflows.rollout.inventory import Inventory
 from multicast_harness._internal.workflows.rollout.line_diff import Change, Unverified
 from multicast_harness._internal.workflows.rollout.losses import ConnectivityLoss
 from multicast_harness._internal.workflows.rollout.pairing import DevicePair
-from multicast_harness._internal.workflows.rollout.snapshot_files import UNNAMED_HOST
 
 _MAX_PARSES = 60
 """The limit on the partly reverted files that are parsed to find the lines behind one difference."""

@@ -9,9 +9,9 @@ from multicast_harness._internal.ingest.configs.linux.firewalld_files import fin
 from multicast_harness._internal.ingest.draft.nodes import known_nodes
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.service_inputs import FirewalldFolder, firewalld_guess
-from multicast_harness._internal.workflows.rollout.file_keys import file_key
 from multicast_harness._internal.workflows.rollout.hosts.compiled_firewalls import changed_rules
 from multicast_harness._internal.workflows.rollout.hosts.proxmox_inputs import Finding, changed_problems
+from multicast_harness._internal.workflows.rollout.inputs.file_keys import file_key
 from multicast_harness._internal.workflows.rollout.line_diff import Unverified
 
 _ONE_SIDED = "only one version has files of firewalld for this host, so the other version's rules are unknown"

@@ -14,7 +14,7 @@ from multicast_harness._internal.ingest.configs.linux.proxmox_files import Probl
 from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.workflows.rollout.blame import Culprit
-from multicast_harness._internal.workflows.rollout.file_keys import file_key
+from multicast_harness._internal.workflows.rollout.inputs.file_keys import file_key
 from multicast_harness._internal.workflows.rollout.line_diff import Unverified
 from multicast_harness._internal.workflows.rollout.losses import ConnectivityLoss
 

@@ -34,9 +34,9 @@ from multicast_harness._internal.workflows.rollout.cluster_versions import (
     resolve_clusters,
     version_assumptions,
 )
-from multicast_harness._internal.workflows.rollout.edited_archives import has_edited_front_end
 from multicast_harness._internal.workflows.rollout.hosts.card_names import renamed_cards
 from multicast_harness._internal.workflows.rollout.hosts.interfaces import inactive_interfaces
+from multicast_harness._internal.workflows.rollout.inputs.edited_archives import has_edited_front_end
 from multicast_harness._internal.workflows.rollout.needs.flows import NamedFlow
 from multicast_harness._internal.workflows.rollout.needs.service_files import read_service_files
 from multicast_harness._internal.workflows.rollout.needs.state import (

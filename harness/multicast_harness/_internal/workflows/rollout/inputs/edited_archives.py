@@ -16,7 +16,7 @@ from multicast_harness._internal.ingest.file_parser import digest_of
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import FLUSH_RULESET
 from multicast_harness._internal.site.firewall import Table
-from multicast_harness._internal.workflows.rollout.file_keys import file_key
+from multicast_harness._internal.workflows.rollout.inputs.file_keys import file_key
 from multicast_harness._internal.workflows.rollout.unevaluated import is_proxmox_file
 
 _SHARED_FOLDER, _NODE_FOLDER = "/etc/pve/", "/etc/pve/local/"

@@ -10,7 +10,7 @@ from multicast_harness._internal.ingest.bundles.service_files import all_files
 from multicast_harness._internal.ingest.cluster_inputs import choose_cluster
 from multicast_harness._internal.ingest.host_inputs import CLUSTER_FILES
 from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.workflows.rollout.file_keys import file_key
+from multicast_harness._internal.workflows.rollout.inputs.file_keys import file_key
 
 
 def complete_site(part: Site, old: Site) -> Site:

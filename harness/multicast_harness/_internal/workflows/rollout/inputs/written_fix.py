@@ -23,7 +23,7 @@ from multicast_harness._internal.ingest.load import Site, load_site
 from multicast_harness._internal.output import MANIFEST
 from multicast_harness._internal.site.patches import apply_hunks, parse_patch
 from multicast_harness._internal.workflows.emit.differences import apply_commands, supports
-from multicast_harness._internal.workflows.rollout.file_keys import file_key
+from multicast_harness._internal.workflows.rollout.inputs.file_keys import file_key
 
 INDEX = "mcast-fix.json"
 PATCH, COMMANDS = ".patch", ".commands"

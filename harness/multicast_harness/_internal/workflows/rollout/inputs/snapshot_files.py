@@ -31,19 +31,22 @@ from multicast_harness._internal.ingest.draft.hosts.uplinks import is_host, name
 from multicast_harness._internal.ingest.file_parser import FileParser, FileStatus, InputFile, digest_of
 from multicast_harness._internal.ingest.host_inputs import network_files
 from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.workflows.rollout.edited_archives import apply_edits, unchanged_outputs
-from multicast_harness._internal.workflows.rollout.file_keys import file_key
+from multicast_harness._internal.workflows.rollout.inputs.edited_archives import (
+    apply_edits,
+    unchanged_outputs,
+)
+from multicast_harness._internal.workflows.rollout.inputs.file_keys import file_key
+from multicast_harness._internal.workflows.rollout.inputs.partial_site import complete_site
+from multicast_harness._internal.workflows.rollout.inputs.written_fix import (
+    is_written_fix,
+    load_old,
+    load_written_fix,
+)
 from multicast_harness._internal.workflows.rollout.line_diff import Unverified
-from multicast_harness._internal.workflows.rollout.partial_site import complete_site
 from multicast_harness._internal.workflows.rollout.unevaluated import (
     is_compared_separately,
     is_sysctl,
     unevaluated_settings,
-)
-from multicast_harness._internal.workflows.rollout.written_fix import (
-    is_written_fix,
-    load_old,
-    load_written_fix,
 )
 
 UNNAMED_HOST = "localhost"
