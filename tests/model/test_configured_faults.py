@@ -73,6 +73,18 @@ def test_small_switch_mtu_is_fixed_although_the_model_forms_a_membership() -> No
     assert case.change.switch_commands("ex1").commands == ("set interfaces ae2 mtu 9216",)
 
 
+def test_logged_mtu_fault_gets_the_change_that_restores_the_need() -> None:
+    jumbo_frames("db?", ["ae1"])
+    Path("old/corosync.log").write_text(
+        "Mar  2 10:00:00 db1 corosync[900]:   [KNET  ] pmtud: possible MTU misconfiguration detected. kernel "
+        "is reporting MTU: 9000 bytes for host 2 link 0 but the other node is not acknowledging packets of "
+        "this size.\n"
+    )
+    case = diagnose_case(["old"])
+    assert not case.report.fix.is_verified
+    assert case.change.switch_commands("ex1").commands == ("set interfaces ae2 mtu 9216",)
+
+
 def test_neither_of_two_nodes_is_blamed_if_both_corrections_work() -> None:
     jumbo_frames("db1", ["ae1", "ae2"])
     assert diagnose_case(["old"]).change is None

@@ -103,6 +103,18 @@ def test_commands_with_another_effect_are_never_returned(commands: tuple[str, ..
     assert " no shutdown" in edit.commands
 
 
+@pytest.mark.parametrize(
+    ("release", "command"), [("15.2", "system mtu jumbo 9000"), ("16.12", "system mtu 9000")]
+)
+def test_mtu_command_suits_the_release(release: str, command: str) -> None:
+    broken("two-links-catalyst", "*.cfg", "version 16.12", f"version {release}")
+    intended = ((SettingKey("mtu", port=PORT), 9000),)
+    edit = replace(
+        ENABLE, commands=("system mtu jumbo 9000",), undo=("no system mtu jumbo",), intended=intended
+    )
+    assert applied(edit).edits[0].commands == (command,)
+
+
 def test_wrong_undo_is_replaced() -> None:
     shut_port()
     (edit,) = applied(replace(ENABLE, undo=(f"interface {PORT}",))).edits

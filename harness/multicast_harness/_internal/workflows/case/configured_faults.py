@@ -19,6 +19,7 @@ from multicast_harness._internal.site.changes import FilePatch, SiteChange
 from multicast_harness._internal.workflows.case.attribution import attributed_cause, node_port_title
 from multicast_harness._internal.workflows.case.host_corrections import HostCorrection, host_corrections
 from multicast_harness._internal.workflows.case.reading import Reading
+from multicast_harness._internal.workflows.case.recommendation import recommend_fix
 from multicast_harness._internal.workflows.case.repair import Repair, untested_repairs
 from multicast_harness._internal.workflows.case.simulation import MODEL, Simulation
 from multicast_harness._internal.workflows.planned.apply import apply_change
@@ -57,6 +58,18 @@ def with_configured_faults(simulation: Simulation, site: Site, reading: Reading)
         if check.restored_needs(repair.fix.change):
             return check.with_repair(simulation, repair, reading)
     return _without_repair(simulation, _describe(broken), reading)
+
+
+def fix_from_needs(simulation: Simulation, site: Site, reading: Reading) -> CaseFix | None:
+    """Return a change that removes the first diagnosed cause and restores a need, or None.
+
+    This replaces a general remedy if the running state shows a fault that no simulation has reproduced.
+    """
+    checked = with_configured_faults(simulation, site, reading)
+    repair = checked.repair
+    if repair is None or repair is simulation.repair or not reading.faults:
+        return None
+    return recommend_fix(reading, checked) if repair.removes(reading.faults[0].key) else None
 
 
 class _NeedsCheck:

@@ -146,6 +146,10 @@ def diagnose_site(
         from multicast_harness._internal.workflows.case.replica.clearance import evaluate_rules  # noqa: PLC0415  loads the lab code
 
         reading, replication = evaluate_rules(site, reading, on_progress, lab_within_s)
+    if fix is not None and fix.change.is_manual and within_s and not is_only_configuration(material):
+        from multicast_harness._internal.workflows.case.configured_faults import fix_from_needs  # noqa: PLC0415  loads the change check
+
+        fix = fix_from_needs(simulation, site, reading) or fix
     if fix is not None and not fix.change.is_manual:
         from multicast_harness._internal.workflows.case.change import with_applied_change  # noqa: PLC0415  loads the editors
 

@@ -29,6 +29,7 @@ from multicast_harness._internal.workflows.emit.differences import (
     verify_commands,
     write_change,
 )
+from multicast_harness._internal.workflows.emit.ios_releases import has_unified_mtu
 from multicast_harness._internal.workflows.planned.files import PlannedFiles, unknown_lines
 from multicast_harness._internal.workflows.planned.switch_edits import (
     access_list_edits,
@@ -49,11 +50,17 @@ def check_commands(edit: SwitchCommands, files: PlannedFiles) -> SwitchCommands:
     if old is None:
         return replace(edit, reason=f"the input has no configuration of {edit.device}")
     edit = _with_querier_address(edit, old, files.site)
+    if has_unified_mtu(old.device):
+        edit = replace(edit, commands=_without_jumbo(edit.commands), undo=_without_jumbo(edit.undo))
     if edit.placeholders:
         return replace(edit, reason=f"the input does not show the value of {edit.placeholders[0]}")
     if not edit.intended:
         return replace(edit, reason="the input does not show the ports that they change")
     return _replay(edit, old) if supports(old) else _patch(edit, old, files)
+
+
+def _without_jumbo(commands: tuple[str, ...]) -> tuple[str, ...]:
+    return tuple(command.replace("system mtu jumbo", "system mtu") for command in commands)
 
 
 def _replay(edit: SwitchCommands, old: Configuration) -> SwitchCommands:

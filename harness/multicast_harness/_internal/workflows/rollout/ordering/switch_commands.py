@@ -6,7 +6,6 @@ too slow for the order search, so it is done only for the procedures that are re
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
@@ -19,6 +18,7 @@ from multicast_harness._internal.workflows.emit.differences import (
     intermediate_configurations,
     write_change,
 )
+from multicast_harness._internal.workflows.emit.ios_releases import has_unified_mtu
 from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment
 from multicast_harness._internal.workflows.rollout.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.rollout.needs.delivery import Health
@@ -29,8 +29,6 @@ from multicast_harness._internal.workflows.rollout.ordering.transients import li
 
 _Loss = tuple[str, tuple[str, str] | None]
 """A broken need, with a sender and a receiver for which it is broken."""
-_FIRST_RELEASE_WITHOUT_RELOAD = 16
-"""IOS XE applies ``system mtu`` at once. The Catalyst switches with earlier releases need a restart."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -125,8 +123,7 @@ def _choose(name: str, before: SiteState, after: SiteState) -> SwitchCommands:
 def _needs_restart(old: Switch, new: Switch) -> bool:
     if new.device.platform != "cisco-ios" or old.device.mtu == new.device.mtu:
         return False
-    major = re.match(r"\d+", new.device.release)
-    return major is None or int(major[0]) < _FIRST_RELEASE_WITHOUT_RELOAD
+    return not has_unified_mtu(new.device)
 
 
 class _Evaluator:
