@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 
 from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.ingest.bundles import InputFileError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.tickets.editor import Command
-from multicast_harness._internal.workflows.rehearsal import ticket_steps
+from multicast_harness._internal.workflows.rehearsal import lost_carriers, ticket_steps
 from multicast_harness._internal.workflows.rehearsal.given_steps import StepLine, given_procedure
 from multicast_harness._internal.workflows.rehearsal.intermediate_states import (
     IntermediateState,
@@ -120,7 +122,40 @@ def read_inputs(
     With ``tickets``, NEW is the result of their commands. ``procedure_files`` lists the tickets and the file
     of steps, which may be stored in OLD or NEW although they configure nothing.
     """
-    before, after = read_snapshots(old, new, lambda name: on_progress(f"reading {name}"))
+    read = partial(_read_files, old, new, steps, tickets, procedure_files, on_progress)
+    inputs = read(())
+    cards = lost_carriers.cards_without_carrier(inputs.old)
+    if not cards or not _shuts_down_any_port(inputs.old):
+        return inputs
+    # Only the files show which of these cards are in use, and to which ports they belong.
+    configured = read(cards)
+    try:
+        before, after = resolve_versions((configured.old, configured.new)).states
+    except HarnessError:  # Resolving the original inputs reports the same error.
+        return inputs
+    hosts = lost_carriers.hosts_that_regain_carrier(cards, before, after)
+    return read(hosts) if hosts else inputs
+
+
+def _shuts_down_any_port(site: Site) -> bool:
+    for switch in site.switches:
+        if any(port.is_down for port in (*switch.device.ports.values(), *switch.device.lags.values())):
+            return True
+    return False
+
+
+def _read_files(
+    old: Path,
+    new: Path,
+    steps: Sequence[StepLine],
+    tickets: Sequence[CommandFile],
+    procedure_files: Sequence[Path],
+    on_progress: Callable[[str], None],
+    from_files: Collection[str],
+) -> RehearsalInputs:
+    before, after = read_snapshots(
+        old, new, lambda name: on_progress(f"reading {name}"), from_files=from_files
+    )
     excluded = {path.resolve() for path in procedure_files}
     for site in (before, after):
         site.files = [file for file in site.files if file.path.resolve() not in excluded]
@@ -133,5 +168,5 @@ def read_inputs(
     for step in steps:
         for name, path in step.sources.items():
             if name not in folders:
-                folders[name] = IntermediateState.read(old, path)
+                folders[name] = IntermediateState.read(old, path, from_files)
     return RehearsalInputs(old=before, new=after, steps=steps, folders=folders, tickets=tickets, edits=edits)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -32,9 +32,9 @@ class IntermediateState:
     site: Site
 
     @classmethod
-    def read(cls, old: Path, folder: Path) -> IntermediateState:
+    def read(cls, old: Path, folder: Path, from_files: Collection[str] = ()) -> IntermediateState:
         """Load a folder. Raises HarnessError if a file is invalid, or if the folder has no usable file."""
-        state = cls(*read_snapshots(old, folder, is_partial=True))
+        state = cls(*read_snapshots(old, folder, is_partial=True, from_files=from_files))
         for file in state.site.files:
             if file.error is not None:
                 raise file.error

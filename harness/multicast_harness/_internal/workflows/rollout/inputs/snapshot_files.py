@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import posixpath
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -64,12 +64,18 @@ _Entries = dict[str, Member | InputFile]
 
 
 def read_snapshots(
-    old: Path, new: Path, on_progress: Callable[[str], None] = lambda _: None, *, is_partial: bool = False
+    old: Path,
+    new: Path,
+    on_progress: Callable[[str], None] = lambda _: None,
+    *,
+    is_partial: bool = False,
+    from_files: Collection[str] = (),
 ) -> tuple[Site, Site]:
     """Load the sites from before and after a change, and give both versions of a file the same name.
 
     If ``is_partial`` is true, a file that ``new`` lacks is unchanged. The same applies to the folder of
-    a written fix. An unchanged file is parsed only once. Raises HarnessError on failure.
+    a written fix. The collected hosts in ``from_files`` are described by their files instead of their running
+    state. An unchanged file is parsed only once. Raises HarnessError on failure.
     """
     today = load_old(old)
     is_fix = is_written_fix(new)
@@ -81,9 +87,8 @@ def read_snapshots(
         planned = complete_site(planned, today)
     today, planned = apply_edits(today, planned)
     # Hosts whose network configuration was edited are compared file by file.
-    today.persistent = planned.persistent = {
-        host for host, *_ in _network_files(today.inputs) ^ _network_files(planned.inputs)
-    }
+    edited = {host for host, *_ in _network_files(today.inputs) ^ _network_files(planned.inputs)}
+    today.persistent = planned.persistent = {*edited, *from_files}
     old_entries, entries = _both_sides(today, planned)
     before: dict[str, InputFile] = {}
     for name, entry in old_entries.items():
