@@ -40,6 +40,7 @@ NFT = """table inet filter {
 	}
 }
 """
+NFT_VIEW = NFT.replace("inet filter", "ip filter").replace("chain input", "chain INPUT")
 IPTABLES = "*filter\n:INPUT ACCEPT [0:0]\n-A INPUT -p udp --dport 5405 -j DROP\nCOMMIT\n"
 ZONE = '<zone>\n  <service name="ssh"/>\n  <port port="8006" protocol="tcp"/>\n</zone>\n'
 ENABLE = SwitchCommands(
@@ -242,6 +243,14 @@ def add_to_archive(items: dict[str, str], absent: str = "") -> None:
         ),
         (
             {"/etc/iptables/rules.v4": IPTABLES, "iptables-nft-save -c": IPTABLES},
+            "iptables -I INPUT -p udp --dport 5405 -j ACCEPT",
+        ),
+        (
+            {
+                "/etc/iptables/rules.v4": IPTABLES,
+                "iptables-nft-save -c": IPTABLES,
+                "nft list ruleset": NFT_VIEW,
+            },
             "iptables -I INPUT -p udp --dport 5405 -j ACCEPT",
         ),
         ({"/etc/firewalld/zones/public.xml": ZONE}, "firewall-cmd --add-port=5405/udp"),

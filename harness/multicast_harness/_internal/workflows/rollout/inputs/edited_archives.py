@@ -142,6 +142,8 @@ def _with_loaded_rules(old: Site, new: Site, file: Member) -> tuple[Site, Site]:
         if old_file is not None:
             old = _without(old, {old_file.name}, [replace(old_file, command=command)])
         return old, _without(new, {file.name}, [replace(file, command=command)])
+    listed_tables = _tables(old, old_listing)
+    old, new = (_without_nft_view(site, file.host, listed_tables) for site in (old, new))
     lines = file.text().splitlines()
     if not any(map(FLUSH_RULESET.fullmatch, lines)):
         replaced = {table.key for table in _tables(new, file)}
@@ -155,6 +157,21 @@ def _with_loaded_rules(old: Site, new: Site, file: Member) -> tuple[Site, Site]:
         _without(old, {old_file.name} if old_file else ()),
         replace(new, file_keys={**new.file_keys, file.name: file_key(old, old_listing.name)}),
     )
+
+
+def _without_nft_view(site: Site, host: str, tables: Sequence[Table]) -> Site:
+    """Blank nft's view of some iptables tables, which would count as a second firewall once they change."""
+    listing = _find_listing(site, host, _LISTINGS["/etc/nftables.conf"])
+    if listing is None:
+        return site
+    numbers: set[int] = set()
+    for table in _tables(site, listing):
+        if any(map(table.is_copy_of, tables)):
+            numbers.update(rule.line for rule in table.rules)
+    if not numbers:
+        return site
+    lines = ("" if number in numbers else line for number, line in enumerate(listing.text().splitlines(), 1))
+    return _without(site, {listing.name}, [listing.with_text("\n".join(lines) + "\n")])
 
 
 def _find_listing(site: Site, host: str, command: str) -> Member | None:
