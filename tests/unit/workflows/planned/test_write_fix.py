@@ -147,6 +147,15 @@ def test_printed_command_accepts_the_loss_of_the_wrong_lag_mode() -> None:
     assert written.command == "mcast rehearse old new --accept-loss crs:bond-pve1"
 
 
+def test_command_without_the_keyword_dev_becomes_a_patch() -> None:
+    shutil.copytree(LAYOUTS / "two-links-catalyst", "old")
+    edit = HostCommands(
+        device="pve2", commands=("ip link set eno3 mtu 9000",), undo=("ip link set eno3 mtu 1500",)
+    )
+    write_fix(applied(edit), "new")
+    assert "mtu 9000" in Path("new/pve2/etc/network/interfaces").read_text()
+
+
 def test_file_with_a_secret_becomes_a_patch() -> None:
     path = broken("lacp-mikrotik", "pve2/etc/network/interfaces", ".12/24", ".22/24\n\twpa-psk hunter2")
     edit = HostCommands(device="pve2", commands=("ip address add 10.44.10.12/24 dev vmbr0.10",))

@@ -106,7 +106,9 @@ def link_options(commands: Iterable[Argv]) -> Settings:
             value = options[option]
             if option == "mode" and bond_mode(value) != "lacp":
                 value = bond_mode(value)
-            values[Key(options.get("name") or options["dev"], option)] = value
+            # In "ip link set", the keyword before the name of the interface is optional.
+            name = options.get("name") or options.get("dev") or argv[3]
+            values[Key(name, option)] = value
     return values
 
 
