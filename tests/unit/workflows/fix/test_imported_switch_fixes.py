@@ -119,7 +119,7 @@ def write_stall(folder):
     ("fault", "settings", "mtu", "key", "command"),
     [
         ({"others": ["mtu 9216"]}, "transport: udpu\n netmtu: 8982", 9000, "size-limit", " mtu 9216"),
-        ({}, "transport: udp", None, "snooping-without-querier", " ip igmp snooping querier ADDRESS"),
+        ({}, "transport: udp", None, "snooping-without-querier", " ip igmp snooping querier 10.0.0.253"),
     ],
 )
 def test_predicted_stall_counts_as_reproduced(tmp_path, fault, settings, mtu, key, command):
@@ -127,6 +127,6 @@ def test_predicted_stall_counts_as_reproduced(tmp_path, fault, settings, mtu, ke
     files = write_site(tmp_path, switch_text(NXOS, **fault), settings, mtu)
     case = diagnose_case(files, lab=False, within_s=120)
     assert (case.report.causes[0].key, case.report.fix.is_verified) == (key, True)
-    assert [step.commands[-1] for step in case.report.fix.steps] == [command]
+    assert [step.commands[1] for step in case.report.fix.steps] == [command]
     (expectation,) = yaml.safe_load(case.as_scenario())["variants"]["fault"]["expect"]
     assert "at_least" in expectation["longest_pause"]
