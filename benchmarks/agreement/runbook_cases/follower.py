@@ -123,13 +123,15 @@ class Follower:
 
 
 def _as_read(lines: list[str]) -> list[str]:
-    """Drop what the notes tell the operator to ignore: sequence numbers, and the layout of VLAN lists."""
+    """Drop what the notes tell the operator to ignore: sequence numbers, and the layout of lists."""
     normalised = []
     for line in lines:
         text = re.sub(r"^\d+ (?=permit|deny)", "", " ".join(line.split()))
         if found := re.fullmatch(r"(switchport trunk allowed vlan) ([\d,-]+)", text):
             text = f"{found[1]} {format_vlans(parse_vlans(found[2]))}"
-        normalised.append(text)
+        normalised.append(
+            re.sub(r"(?<=tagged=)\S+", lambda names: ",".join(sorted(names[0].split(","))), text)
+        )
     return normalised
 
 
