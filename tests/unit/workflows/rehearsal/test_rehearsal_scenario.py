@@ -140,3 +140,18 @@ def test_routed_mesh_needs_each_host_route(tmp_path, removed, status):
     path.write_text(path.read_text(encoding="utf-8").replace(removed, ""), encoding="utf-8")
 
     assert check_change(site, site, require_healthy=True).status == status
+
+
+@pytest.mark.parametrize(
+    ("small_card", "status"), [("", "passed"), ("ens1f0", "failed"), ("ens1f1", "failed")]
+)
+def test_routed_mesh_needs_the_same_mtu_at_both_ends_of_each_cable(tmp_path, small_card, status):
+    site = shutil.copytree(LAYOUTS / "mesh-routed", tmp_path / "site")
+    for path in site.glob("*/etc/network/interfaces"):
+        text = path.read_text(encoding="utf-8")
+        for card in ("ens1f0", "ens1f1"):
+            if (path.parts[-4], card) != ("pve2", small_card):
+                text = text.replace(f"iface {card} inet static\n", f"iface {card} inet static\n\tmtu 9000\n")
+        path.write_text(text, encoding="utf-8")
+
+    assert check_change(site, site, require_healthy=True).status == status

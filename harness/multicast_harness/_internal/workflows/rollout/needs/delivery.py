@@ -225,7 +225,8 @@ class Tracer:
         if target is None or own is None or not (target is receiver or target.is_router):
             reason = f"{sender.name} routes {destination} through {hop.address}, whose routes are unknown"
             raise _Undeliverable(reason, health=Health.UNKNOWN)
-        path = self._cross(sender, hop.interface, target, own.interface, source or hop.source)
+        into = self._arrival_interface(sender, hop.interface, target, hop.address) or own.interface
+        path = self._cross(sender, hop.interface, target, into, source or hop.source)
         if target is receiver:
             return path
         rest = self._route(target, receiver, destination, None)
@@ -236,6 +237,22 @@ class Tracer:
             ports=(*path.ports, *rest.ports),
             weakness=path.weakness or rest.weakness,
         )
+
+    def _arrival_interface(self, sender: Host, out: str, receiver: Host, address: Address) -> str:
+        """Return the interface with an address at the far end of a direct cable, or an empty string.
+
+        A host in a routed mesh has the same address on each of its cards, so only the cable identifies it.
+        """
+        far_cards = set()
+        for way in sender.exits[out]:
+            far_cards.update(self._direct_cables.get(Card(sender.name, card)) for card in way.uplink.cards)
+        for own in receiver.addresses:
+            if own.value.ip != address:
+                continue
+            for way in receiver.exits[own.interface]:
+                if any(Card(receiver.name, card) in far_cards for card in way.uplink.cards):
+                    return own.interface
+        return ""
 
     def _require_address(self, host: Host, address: Address) -> None:
         owners = self._owners.get(address, [])

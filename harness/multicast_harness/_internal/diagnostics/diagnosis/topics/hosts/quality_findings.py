@@ -120,6 +120,11 @@ def _narrow_layers(path: ClusterPath) -> Iterator[Graded]:
 def _wrong_mtu(path: ClusterPath, text: str, facts: tuple[Fact, ...], name: str, mtu: int) -> RuleFinding:
     own = path.host.interfaces[name]
     raised = [layer for layer in reversed(path.host.stack(own)) if layer is own or (layer.mtu or mtu) < mtu]
+    # A host in a routed mesh has the same address on each of its cards, and any of them can have the fault.
+    for other in path.host.interfaces.values():
+        has_address = path.prefix is not None and str(path.prefix) in (other.addresses or ())
+        if own is path.stack[0] and other is not own and has_address and other.mtu == own.mtu:
+            raised.append(other)
     return RuleFinding(
         text=text,
         facts=facts,
