@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from functools import cached_property
 from pathlib import Path
 
@@ -38,13 +38,13 @@ _BULK = "# The remainder is the configuration of the devices, and the difference
 class Rehearsal:
     """The result of ``mcast rehearse``.
 
-    ``end_state`` is the change check of OLD and NEW. ``not_rehearsed`` lists the steps and changes that the
-    replica did not apply.
+    ``end_state`` is the change check of OLD and NEW. ``unapplied`` lists the steps and changes that the
+    replica did not apply, or that the commands do not perform.
     """
 
     outcome: Outcome
     end_state: ChangeReport
-    not_rehearsed: tuple[Unverified, ...]
+    unapplied: tuple[Unverified, ...]
     assumptions: tuple[Assumption, ...]
     doubts: tuple[str, ...] = ()
     """Clauses that name the missing input, or the limits of the lab, on which a failure may depend."""
@@ -82,11 +82,13 @@ class Rehearsal:
         is_sound = self.end_state.exit_code is not ExitCode.FAILED
         return Runbook.of(title, trial, rollbacks, is_end_state_sound=is_sound)
 
-    @cached_property
-    def unapplied(self) -> tuple[Unverified, ...]:
-        """The steps and changes that the replica did not apply, or that the commands do not perform."""
+    def with_obstacles(self) -> Rehearsal:
+        """Return the result with the changes that the runbook's commands do not perform in ``unapplied``."""
         reasons = self.safe_runbook.obstacles if self.safe_runbook else []
-        return (*(Unverified(file="", reason=reason) for reason in reasons), *self.not_rehearsed)
+        if not reasons:
+            return self
+        obstacles = [Unverified(file="", reason=reason) for reason in reasons]
+        return replace(self, unapplied=(*obstacles, *self.unapplied))
 
     @property
     def failure(self) -> str:

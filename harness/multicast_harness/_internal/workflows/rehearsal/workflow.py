@@ -91,13 +91,14 @@ def run_rehearsal(request: Request, on_progress: Callable[[str], None]) -> Rehea
         if request.rollback:
             outcome.rollbacks = rehearser.rehearse_rollbacks(outcome.offered or outcome.main)
     unapplied += _unapplied(outcome, parser, rollout.source)
-    return Rehearsal(
+    rehearsal = Rehearsal(
         outcome=outcome,
         end_state=request.end_state,
-        not_rehearsed=tuple(dict.fromkeys((*unapplied, *request.end_state.unverified))),
+        unapplied=tuple(dict.fromkeys((*unapplied, *request.end_state.unverified))),
         doubts=tuple(_doubts(outcome.main)),
         assumptions=tuple(dict.fromkeys(_assumptions(request, outcome.offered or outcome.main, why_derived))),
     )
+    return rehearsal.with_obstacles()
 
 
 def _choose_backend() -> str:
