@@ -8,6 +8,8 @@ import pytest
 from multicast_harness import HarnessError, rehearse
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.workflows.rehearsal import runbook
+from multicast_harness._internal.workflows.rehearsal.instructions.model import Instructions
 from multicast_harness._internal.workflows.rehearsal.page import format_page
 from multicast_harness._internal.workflows.rollout.gate import ChangeCheck
 
@@ -93,3 +95,12 @@ def test_rehearsed_way_back_has_commands_in_the_folder(example):
 
 def test_folder_of_the_input_is_rejected_before_the_rehearsal(example):
     assert execute(["rehearse", "running", "planned", "--write-steps", "planned"]) == ExitCode.BAD_INPUT
+
+
+def test_change_that_no_command_performs_is_not_rehearsed(example, monkeypatch):
+    complete = rehearse("running", step=["restart corosync on hv1"], lab=False)
+    monkeypatch.setattr(runbook, "step_instructions", lambda _: Instructions(obstacles=("no command",)))
+
+    incomplete = rehearse("running", step=["restart corosync on hv1"], lab=False)
+
+    assert len(incomplete.unapplied) == len(complete.unapplied) + 1

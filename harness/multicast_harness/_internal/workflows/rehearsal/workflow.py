@@ -186,6 +186,8 @@ def _assumptions(request: Request, trial: Trial, why_derived: str) -> Iterator[A
         )
     if any(config.quorum.device for slot in slots for config in slot.transition.after.running.values()):
         reasons.append("the quorum device runs without TLS, so its certificates are assumed to be installed")
+    if any(slot.transition.step.devices(Action.NETWORK, Action.FIREWALL) for slot in slots):
+        reasons.append("the replica applies the hosts' files itself, and does not run the runbook's commands")
     if request.rollout.inputs.has_archives:
         reasons.append(
             "only the interfaces, routing, IP settings and firewalls are restored from the archives"
