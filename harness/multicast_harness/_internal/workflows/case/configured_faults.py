@@ -6,7 +6,7 @@ counts as a fix if the changed files meet a need that the original files do not,
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from itertools import islice
 
@@ -27,6 +27,7 @@ from multicast_harness._internal.workflows.planned.folder import planned_site
 from multicast_harness._internal.workflows.rollout.needs.assessment import Assessment, NeedResult
 from multicast_harness._internal.workflows.rollout.needs.catalogue import QUORUM, SSH
 from multicast_harness._internal.workflows.rollout.needs.delivery import Health
+from multicast_harness._internal.workflows.rollout.needs.state import SiteState
 from multicast_harness._internal.workflows.rollout.needs.versions import resolve_versions
 
 _NOT_DIAGNOSED = frozenset({QUORUM, SSH, "api"})
@@ -49,7 +50,7 @@ def with_configured_faults(simulation: Simulation, site: Site, reading: Reading)
         repair = _host_repair(corrections, site)
         return check.with_repair(simulation, repair, reading, [each.problem for each in corrections])
     broken = [need for need in check.unmet.values() if need.health is Health.BROKEN and not need.is_guess]
-    if not broken or (simulation.repair and simulation.findings):
+    if not broken or check.has_unplaced_node or (simulation.repair and simulation.findings):
         return simulation
     repairs = [simulation.repair] if simulation.repair else []
     if simulation.forecast is not None and not repairs:
@@ -78,13 +79,26 @@ class _NeedsCheck:
     def __init__(self, site: Site) -> None:
         self._site = site
         self._versions = resolve_versions((site, site))
-        self._needs = Assessment(self._versions.states[0]).needs
+        self._needs = self._assess(self._versions.states[0])
         self._restored: dict[str, list[str]] = {}
         self.unmet = {
             name: need
             for name, need in self._needs.items()
             if need.health is not Health.HEALTHY and name not in _NOT_DIAGNOSED
         }
+
+    @property
+    def has_unplaced_node(self) -> bool:
+        """Whether the site has switches, but no known port for some node, whose VLAN is then a guess."""
+        state = self._versions.states[0]
+        placed = {card.host for card, cable in state.cables.items() if cable.port}
+        return bool(state.switches) and not placed.issuperset(state.running)
+
+    def _assess(self, state: SiteState) -> Mapping[str, NeedResult]:
+        # The needs know only the bundled profiles, so the model's forecast decides about measured switches.
+        if self._site.measured:
+            state = replace(state, setting=replace(state.setting, simulates_snooping=False))
+        return Assessment(state).needs
 
     def restored_needs(self, change: SiteChange) -> list[str]:
         """Return the needs that a change makes healthy. There are none if it impairs a need."""
@@ -100,7 +114,7 @@ class _NeedsCheck:
             versions = resolve_versions((self._site, planned_site(applied, self._site)))
         except HarnessError:
             return []
-        after = Assessment(versions.states[1]).needs
+        after = self._assess(versions.states[1])
         if any(need.is_worse_than(self._needs.get(name)) for name, need in after.items()):
             return []
         return [name for name in self.unmet if name in after and after[name].health is Health.HEALTHY]
