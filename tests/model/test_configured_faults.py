@@ -8,6 +8,8 @@ from multicast_harness import diagnose_case, rehearse, write_fix
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.reporting.case import ReproductionStatus
 
+pytestmark = pytest.mark.slow
+
 LAYOUTS = Path(__file__).parents[2] / "benchmarks/layouts"
 INTERFACES = "etc/network/interfaces"
 

@@ -30,6 +30,8 @@ from multicast_harness._internal.workflows.rehearsal.recorded_state import with_
 from multicast_harness._internal.workflows.rollout.inputs.snapshot_files import read_snapshots
 from multicast_harness._internal.workflows.rollout.needs.versions import resolve_versions
 
+pytestmark = pytest.mark.slow
+
 LAYOUTS = Path(__file__).parents[4] / "benchmarks/layouts"
 PORT = "GigabitEthernet1/0/8"
 ACCESS = " description pve2 eno3\n switchport access vlan 50\n"
@@ -190,7 +192,6 @@ def test_rehearsal_starts_from_the_own_cluster_file_of_each_node() -> None:
     assert state.config.net_mtu != 1400
 
 
-@pytest.mark.slow
 def test_diagnosed_firewall_fix_passes_the_change_check(capsys: pytest.CaptureFixture[str]) -> None:
     broken("centos-multicast", "db2/etc/sysconfig/iptables", "COMMIT", "-A INPUT -p udp -j DROP\nCOMMIT")
     code, case = run(capsys, "diagnose", "old", "--write-fix", "new")
@@ -200,7 +201,6 @@ def test_diagnosed_firewall_fix_passes_the_change_check(capsys: pytest.CaptureFi
     assert rehearsal["runbook"]["steps"][0]["step"] == "apply db2 firewall"
 
 
-@pytest.mark.slow
 def test_fix_of_a_scenario_needs_its_unchanged_originals(capsys: pytest.CaptureFixture[str]) -> None:
     path = broken(
         "rhel-juniper", "ex1.conf", "set interfaces irb", "set interfaces ae2 disable\nset interfaces irb"
@@ -216,7 +216,6 @@ def test_fix_of_a_scenario_needs_its_unchanged_originals(capsys: pytest.CaptureF
     assert "old has changed" in change.obstacles[0]
 
 
-@pytest.mark.slow
 def test_diagnosis_repairs_a_bridge_whose_host_ignores_its_queries() -> None:
     hook = "\tpost-up echo 1 > /sys/class/net/vmbr0/bridge/multicast_"
     options = f"\tbridge_fd 0\n{hook}querier\n{hook}query_use_ifaddr\n"
@@ -265,7 +264,6 @@ def add_to_archive(items: dict[str, str], absent: str = "") -> None:
         ({"/etc/firewalld/zones/public.xml": ZONE}, "firewall-cmd --add-port=5405/udp"),
     ],
 )
-@pytest.mark.slow
 def test_patched_firewall_file_of_an_archive_is_evaluated(items: dict[str, str], command: str) -> None:
     add_to_archive(items)
     written = write_fix(applied(HostCommands(device="pve2", commands=(command,))), "new")

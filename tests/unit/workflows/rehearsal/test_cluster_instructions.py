@@ -28,6 +28,8 @@ from tests.unit.workflows.rehearsal.test_cluster_procedures import (
     with_host_rules,
 )
 
+pytestmark = pytest.mark.slow
+
 QUORUMTOOL = """\
 Quorum information
 ------------------

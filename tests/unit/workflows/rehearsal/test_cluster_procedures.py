@@ -24,6 +24,8 @@ from tests.unit.workflows.rehearsal.generated_sites import (
     perform_all,
 )
 
+pytestmark = pytest.mark.slow
+
 PROXMOX = Site(bridge=True)
 TWO = {"n1": "ash", "n2": "fir"}
 FOUR = {"n1": "ash", "n2": "ash", "n3": "fir", "n4": "fir"}

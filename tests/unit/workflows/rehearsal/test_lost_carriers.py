@@ -8,6 +8,8 @@ import pytest
 from multicast_harness import rehearse
 from multicast_harness._internal.workflows.rollout.gate import ChangeCheck
 
+pytestmark = pytest.mark.slow
+
 LAYOUT = Path(__file__).parents[4] / "benchmarks/layouts/collected"
 
 

@@ -9,6 +9,8 @@ from multicast_harness._internal.cli import execute
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.workflows.rollout.gate import ChangeCheck
 
+pytestmark = pytest.mark.slow
+
 EXAMPLE = Path(__file__).parents[4] / "examples/rollout"
 ADDITION = """\
 conf t

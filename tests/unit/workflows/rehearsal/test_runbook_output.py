@@ -13,6 +13,8 @@ from multicast_harness._internal.workflows.rehearsal.instructions.model import I
 from multicast_harness._internal.workflows.rehearsal.page import format_page
 from multicast_harness._internal.workflows.rollout.gate import ChangeCheck
 
+pytestmark = pytest.mark.slow
+
 EXAMPLE = Path(__file__).parents[4] / "examples/rollout"
 
 
