@@ -15,6 +15,7 @@ from click.testing import CliRunner
 from multicast_harness._internal.cli.configs.fix import command as fix
 from multicast_harness._internal.cli.configs.importing import command as take
 from multicast_harness._internal.cli.live.read import command as diagnose
+from multicast_harness._internal.engine.runner import sensitivity
 
 ROOT = Path(__file__).parents[2]
 CUSTOMERS = ROOT / "scenarios" / "customers"
@@ -69,6 +70,7 @@ def test_customer_output_matches_golden_file(case: str) -> None:
 
 
 if __name__ == "__main__":
+    sensitivity.DEFAULT_ALTERNATIVES = 0  # as in the tests, for which conftest.py sets this limit
     TOLD.mkdir(exist_ok=True)
     for name in CASES:
         (TOLD / f"{name}.txt").write_text(told(name), encoding="utf-8")
