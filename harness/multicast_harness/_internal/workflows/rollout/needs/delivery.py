@@ -243,7 +243,7 @@ class Tracer:
 
         A host in a routed mesh has the same address on each of its cards, so only the cable identifies it.
         """
-        far_cards = set()
+        far_cards: set[Card | None] = set()
         for way in sender.exits[out]:
             far_cards.update(self._direct_cables.get(Card(sender.name, card)) for card in way.uplink.cards)
         for own in receiver.addresses:
