@@ -145,8 +145,9 @@ class SiteFirewalls:
     def _originals(self, found: _Input) -> Iterator[HostFile]:
         if found.host_file:
             yield HostFile(path=_HOST_PATH, name=found.host_file.name, text=found.host_file.text)
-        for file in found.folder.files if found.folder else ():
-            yield HostFile(path=f"/etc/firewalld/{file.item}", name=file.name, text=file.text)
+        if found.folder:
+            for file in found.folder.files:
+                yield HostFile(path=f"/etc/firewalld/{file.item}", name=file.name, text=file.text)
         for path, member in found.rule_files.items():
             listings = [listing_of(rules) for rules in self._site.parser.file(member).evidence.rules]
             tables = [table for listing in listings for table in listing.tables if table.tool in IP_TOOLS]

@@ -291,9 +291,10 @@ class RouterOsEditor(Editor):
     def _add(self, call: _Call) -> None:
         keys = UNIQUE.get(call.menu, ("name",))
         wanted = {key: unquote(call.values.get(key, "")) for key in keys}
-        for item in self.items(call.menu) if all(wanted.values()) else ():
-            if all(item.get(key) == value for key, value in wanted.items()):
-                raise CommandError("the device rejects this command, because the item already exists")
+        if all(wanted.values()):
+            for item in self.items(call.menu):
+                if all(item.get(key) == value for key, value in wanted.items()):
+                    raise CommandError("the device rejects this command, because the item already exists")
         search = call.values.pop("place-before", "")
         successors = self.find(call.menu, search) if search else []
         if search and len(successors) != 1:

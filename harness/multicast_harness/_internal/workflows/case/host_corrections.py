@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host, OwnAddress
 from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.site.ceph import CephConfig
 from multicast_harness._internal.site.changes import HostCommands
 from multicast_harness._internal.workflows.case.attribution import SIZE_CAUSES, VLAN_CAUSES, Keys
 from multicast_harness._internal.workflows.planned.network_settings import Key, configured_settings
@@ -50,14 +51,19 @@ def host_corrections(state: SiteState) -> list[HostCorrection]:
         for host, address in link.items():
             if present and host not in present:
                 found += _address_corrections(host, address, present)
-    for network in (*state.ceph.public_networks, *state.ceph.cluster_networks) if state.ceph else ():
+    if state.ceph:
+        found += _ceph_differences(hosts, state.ceph)
+    return list(dict.fromkeys(found))
+
+
+def _ceph_differences(hosts: Sequence[Host], ceph: CephConfig) -> Iterator[HostCorrection]:
+    for network in (*ceph.public_networks, *ceph.cluster_networks):
         users: dict[Host, OwnAddress] = {}
         for host in hosts:
             for own in host.addresses:
                 if own.value.ip in network:
                     users.setdefault(host, own)
-        found += _differences(users)
-    return list(dict.fromkeys(found))
+        yield from _differences(users)
 
 
 def _address_corrections(
