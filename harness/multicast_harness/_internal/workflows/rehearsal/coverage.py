@@ -76,8 +76,10 @@ def _applied_lines(sites: Sequence[Site], old: SiteState, new: SiteState) -> set
         old_site, new_site = sites[:2]
         applied.update(_cluster_lines(old_site, new_site))
     # The files of a node that leaves the cluster disappear with it.
-    for node in old.running.keys() - new.running.keys():
-        applied.update((file, _WHOLE_FILE) for file in _files_of_node(old, node))
+    leaving_nodes = old.running.keys() - new.running.keys()
+    for node in leaving_nodes:
+        for file in _files_of_node(old, node):
+            applied.add((file, _WHOLE_FILE))
     return applied
 
 
@@ -95,7 +97,9 @@ def _files_of_node(state: SiteState, node: str) -> Iterator[str]:
 def _host_lines(sites: Sequence[Site], old: SiteState, new: SiteState) -> Iterator[Place]:
     """Yield the changed lines of the hosts' network files that the replica applies."""
     inputs = _inputs_by_source(sites)
-    for name in old.hosts.keys() & new.hosts.keys() & _participants((old, new)):
+    in_both_versions = old.hosts.keys() & new.hosts.keys()
+    replicated_hosts = in_both_versions & _participants((old, new))
+    for name in replicated_hosts:
         before, after = old.hosts[name], new.hosts[name]
         if before.configuration is None or after.configuration is None:
             continue
@@ -134,7 +138,10 @@ def _moved_with_addresses(changes: Sequence[SettingChange], before: Host, after:
     for change in changes:
         setting = change.setting
         host = before if change.kind == "removed" else after
-        addresses = {address.value for address in host.addresses if address.interface in setting.subjects}
+        addresses = set()
+        for address in host.addresses:
+            if address.interface in setting.subjects:
+                addresses.add(address.value)
         if addresses and setting.impact is Impact.ROUTING:
             option = setting.clause.text, frozenset(addresses)
             changes_by_option.setdefault(option, []).append(change)
@@ -165,7 +172,8 @@ def _cluster_lines(old: Site, new: Site) -> Iterator[Place]:
         section, key = clause_key(change.setting.clause)
         reaches_device = section.startswith("quorum.device") and key in _DEVICE_KEYS
         is_used_in_lab = has_trait(section, key, Trait.SAFE) and key != "config_version"
-        if reaches_device or (is_used_in_lab and change_effect(change) not in _FAILURE_SETTINGS):
+        shows_without_failure = is_used_in_lab and change_effect(change) not in _FAILURE_SETTINGS
+        if reaches_device or shows_without_failure:
             yield change.setting.file, change.setting.line.number
 
 
@@ -217,7 +225,9 @@ def unrelated_hosts(
     for transition in transitions:
         for name in transition.step.devices(StepAction.POWER_OFF, StepAction.NETWORK, StepAction.CABLES):
             host = transition.before.hosts.get(name)
-            if host is not None and host.configuration is not None and name not in participants:
+            if host is None or host.configuration is None:
+                continue
+            if name not in participants:
                 reason = f"{name} is not a node, and its effect as a hypervisor or router is not rehearsed"
                 yield Unverified(file=host.configuration.ledger.source, reason=reason)
 
@@ -243,7 +253,8 @@ def distrusted_device(old: SiteState, new: SiteState, source: str) -> Iterator[U
         return
     policy = FencingPolicy(kind=FencingKind(old.setting.policy))
     policy = policy.for_working_cluster(old.config.quorum.device_sync_timeout_s)
-    if conflict := policy.describe_distrust(new.config.quorum.device_sync_timeout_s):
+    conflict = policy.describe_distrust(new.config.quorum.device_sync_timeout_s)
+    if conflict:
         yield Unverified(file=source, reason=f"unless its watchdog timeout has been raised, {conflict}")
 
 

@@ -131,7 +131,8 @@ def with_shared_copy(procedure: RolloutProcedure) -> RolloutProcedure:
     if not is_shared_file_behind or not proxmox.can_write(state):
         return procedure
     config = state.files[proxmox.writing_node(state)]
-    if not all(is_same_config(running, config) for running in state.running.values()):
+    all_run_local_copy = all(is_same_config(running, config) for running in state.running.values())
+    if not all_run_local_copy:
         return procedure
     step = RolloutStep(text=f"apply {config.file_name}", operations=tuple(distribute(state, config)))
     return replace(procedure, transitions=(*procedure.transitions, perform(state, step)))

@@ -49,12 +49,14 @@ def _why_links_unsupported(host: Host, paths: Sequence[Exit], direct_cables: Col
         return ""
     # Several uplinks form a loop, which a replica breaks only with RSTP between the hosts' own bridges.
     for path in paths:
-        if not any(name in host.meshed_bridges for name in path.layers):
+        passes_meshed_bridge = any(name in host.meshed_bridges for name in path.layers)
+        if not passes_meshed_bridge:
             return (
                 "leads to several links, which requires an Open vSwitch bridge that runs RSTP on all of them"
             )
     for uplink in uplinks:
-        if any(Card(host.name, card) not in direct_cables for card in uplink.cards):
+        leads_only_to_hosts = all(Card(host.name, card) in direct_cables for card in uplink.cards)
+        if not leads_only_to_hosts:
             return (
                 "leads to several links that do not form a mesh or a ring of hosts, and the replica's "
                 "switches do not exchange BPDUs with hosts"
@@ -89,12 +91,17 @@ def applied_changes(changes: Sequence[SettingChange], before: Host, after: Host)
     """Return the changed lines of a host's network configuration whose whole effect a replica reproduces."""
     built = _built_interfaces(before) | _built_interfaces(after)
     # A line cannot be traced to a single setting, so one omitted change disqualifies the whole interface.
-    incomplete = {name for name in built if _ignored_settings(before, name) != _ignored_settings(after, name)}
+    incomplete = set()
+    for name in built:
+        if _ignored_settings(before, name) != _ignored_settings(after, name):
+            incomplete.add(name)
+
     applied = []
     for change in changes:
         subjects = change.setting.subjects
-        is_reproduced = built.intersection(subjects) and not incomplete.intersection(subjects)
-        if change.setting.is_used and is_reproduced:
+        concerns_built_interface = any(name in built for name in subjects)
+        concerns_omitted_change = any(name in incomplete for name in subjects)
+        if change.setting.is_used and concerns_built_interface and not concerns_omitted_change:
             applied.append(change)
     return applied
 
@@ -105,9 +112,11 @@ def runs_ignored_tree(host: Host, card: str = "") -> bool:
     Such a bridge may block its ports whenever the host's configuration is applied. With ``card``, only the
     bridges above that card count.
     """
-    for name in _built_interfaces(host) & host.device.bridges.keys():
+    built_bridges = _built_interfaces(host) & host.device.bridges.keys()
+    for name in built_bridges:
         stack = host.device.network.stack(host.tracer.interfaces[name])
-        if card and all(lower.name != card for lower in stack):
+        lower_names = {lower.name for lower in stack}
+        if card and card not in lower_names:
             continue
         settings = host.device.bridges[name].settings
         # A replica runs RSTP only on the bridges of a mesh, and never runs STP.
@@ -183,7 +192,8 @@ def _applied_port_keys(host: Host, name: str) -> set[str]:
     interface = host.tracer.interfaces[name]
     keys = set(_STRUCTURAL)
     # A bridge without a master counts as a port of itself.
-    bridge = host.device.bridges.get(interface.master or name)
+    bridge_name = interface.master or name
+    bridge = host.device.bridges.get(bridge_name)
     if bridge is not None and bridge.kind == OVS:
         keys.update(host_options.OVS_PORT)
     else:

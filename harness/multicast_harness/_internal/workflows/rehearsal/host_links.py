@@ -62,7 +62,8 @@ class _TableBuilder:
     def _add_upper_vlans(self) -> None:
         """Add the VLAN interfaces of all built links, because each takes its frames away from a bridge."""
         for name, interface in self._interfaces.items():
-            if interface.kind == "vlan" and interface.parent in self._links and name not in self._host.down:
+            is_vlan_of_built_link = interface.kind == "vlan" and interface.parent in self._links
+            if is_vlan_of_built_link and name not in self._host.down:
                 self._add(name)
 
     def _add_path(self, path: Exit) -> None:
@@ -94,17 +95,9 @@ class _TableBuilder:
         if name in self._links:
             return
         interface = self._interfaces[name]
-        addresses = [str(address.value) for address in self._host.addresses if address.interface == name]
-        link = ReplicaLink(
-            mtu=self._host.tracer.mtu(name),
-            addresses=tuple(addresses),
-            flags=translate(interface_settings(self._host, name), host_options.FLAGS),
-        )
+        link = self._plain_link(name)
         if interface.kind == "vlan":
-            # The kernel does not let a VLAN interface exceed the MTU of its parent.
-            mtu = min(link.mtu or 0, self._links[interface.parent].mtu or 0)
-            identity = ("id", str(interface.vlan))
-            link = replace(link, kind="vlan", parent=interface.parent, identity=identity, mtu=mtu)
+            link = self._as_vlan(link, interface.parent, interface.vlan)
         elif interface.kind == OVS_INTERNAL or name in self._ovs_bridges:
             # The userspace datapath has no internal ports, so a veth pair takes the place of each.
             self._links[_peer_name(name)] = ReplicaLink(kind=VETH_PEER, mtu=link.mtu)
@@ -114,6 +107,23 @@ class _TableBuilder:
         elif name in self._device.lags and self._device.lags[name].members:
             link = _as_bond(link, self._device.lags[name])
         self._links[name] = link
+
+    def _plain_link(self, name: str) -> ReplicaLink:
+        """Return the settings that an interface of any kind has."""
+        addresses = [address for address in self._host.addresses if address.interface == name]
+        settings = interface_settings(self._host, name)
+        return ReplicaLink(
+            mtu=self._host.tracer.mtu(name),
+            addresses=tuple(str(address.value) for address in addresses),
+            flags=translate(settings, host_options.FLAGS),
+        )
+
+    def _as_vlan(self, link: ReplicaLink, parent: str, vlan: int | None) -> ReplicaLink:
+        # The kernel does not let a VLAN interface exceed the MTU of its parent.
+        specified_mtu = link.mtu or 0
+        parent_mtu = self._links[parent].mtu or 0
+        mtu = min(specified_mtu, parent_mtu)
+        return replace(link, kind="vlan", parent=parent, identity=("id", str(vlan)), mtu=mtu)
 
     def _routes(self) -> Iterator[tuple[str, ...]]:
         """Yield the arguments of ``ip route`` for the configured routes and the recorded policy routes."""
@@ -140,8 +150,10 @@ class _TableBuilder:
         if route.gateway is None or route.gateway.is_link_local:
             return True
         # Any other gateway must be in a subnet of the route's interface.
-        subnets = [address.value.network for address in addresses if address.interface == route.interface]
-        return any(route.gateway in subnet for subnet in subnets)
+        for address in addresses:
+            if address.interface == route.interface and route.gateway in address.value.network:
+                return True
+        return False
 
     # --- Linux bridges --------------------------------------------------------------------------------------
 
@@ -155,7 +167,9 @@ class _TableBuilder:
     def _attach(self, name: str) -> None:
         """Make an interface a port of its Linux bridge, if that bridge is built."""
         masters = self._host.tracer.masters(name)
-        bridge = self._device.bridges.get(masters[0]) if masters else None
+        if not masters:
+            return
+        bridge = self._device.bridges.get(masters[0])
         if bridge is None or bridge.name not in self._links:
             return
         options = translate(bridge.port_options.get(name, {}), host_options.BRIDGE_PORT)
@@ -265,7 +279,8 @@ def _as_bond(link: ReplicaLink, bond: Port) -> ReplicaLink:
     identity = ["mode", mode]
     options = translate(bond.settings, host_options.BOND)
     if mode == "802.3ad":
-        identity += ("lacp_rate", "fast" if bond.settings.get("lacp_rate") == "fast" else "slow")
+        lacp_rate = "fast" if bond.settings.get("lacp_rate") == "fast" else "slow"
+        identity += ("lacp_rate", lacp_rate)
         options.pop("miimon", None)  # The kernel monitors the members of such a bond by default.
     else:
         options.setdefault("miimon", "0")

@@ -56,7 +56,8 @@ class IntermediateState:
         unverified = list(result.unverified)
         for finding in folder_result.unverified:
             # The other copies of a file that the folder replaces count as missing.
-            is_replaced_copy = not finding.line and not Path(finding.file).is_relative_to(folder)
+            concerns_whole_file = not finding.line
+            is_replaced_copy = concerns_whole_file and not Path(finding.file).is_relative_to(folder)
             if not is_replaced_copy and not finding.is_lost_redundancy:
                 unverified.append(finding)
         assumptions = list(result.assumptions)
@@ -107,13 +108,15 @@ def _changes(operation: Operation, state: SiteState, source: SiteState) -> bool:
     """Return whether an operation takes anything from ``source`` that a state does not have already."""
     name = operation.device
     if operation.config is not None:
-        nodes = [name] if name else state.files
-        return not all(is_same_config(state.files.get(node), operation.config) for node in nodes)
+        # An operation without a device installs the file on all nodes.
+        nodes = [name] if name else list(state.files)
+        all_have_file = all(is_same_config(state.files.get(node), operation.config) for node in nodes)
+        return not all_have_file
     if operation.action is StepAction.SHARED_FIREWALL:
         return state.shared_firewall != source.shared_firewall
     if operation.action is StepAction.SERVICES:
         return differences.services_differ(state, source)
-    if operation.subjects is not None:
+    if operation.subjects is not None:  # The subjects are those ports and VLANs of a switch that differ.
         return bool(operation.subjects)
     comparisons = {
         StepAction.SWITCH: differences.switch_differs,

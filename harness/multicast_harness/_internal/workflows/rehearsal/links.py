@@ -79,8 +79,12 @@ class LinkTable:
         links = dict(self.links)
         for name in links.keys() & names:
             links[name] = replace(links[name], is_up=False)
-        routes = tuple(route for route in self.routes if set(route).isdisjoint(names))
-        return replace(self, links=links, routes=routes)
+        routes = []
+        for arguments in self.routes:
+            uses_down_link = any(word in names for word in arguments)
+            if not uses_down_link:
+                routes.append(arguments)
+        return replace(self, links=links, routes=tuple(routes))
 
 
 _UNUSED = ReplicaLink(is_up=False)
@@ -99,7 +103,7 @@ class _Reconciler:
         self._deleted = _links_to_delete(old, new)
         # An adapter cannot be deleted, so it is reset if the new table lacks it.
         unused_adapters = {name: _UNUSED for name, link in old.links.items() if not link.kind}
-        self._wanted = {**unused_adapters, **new.links}
+        self._targets = {**unused_adapters, **new.links}
 
     def commands(self) -> Iterator[LinuxCommand]:
         if WHOLE_HOST not in self._old.setup:  # The commands for the whole host have not run yet.
@@ -107,7 +111,7 @@ class _Reconciler:
         yield from self._removals()
 
         # Each stage covers all interfaces, so that a master exists before any port is attached to it.
-        changed = {name: link for name, link in self._wanted.items() if self._is_changed(name)}
+        changed = {name: link for name, link in self._targets.items() if self._is_changed(name)}
         stages = (
             self._release,
             self._create,
@@ -141,21 +145,24 @@ class _Reconciler:
             return None
         if name in self._old.links:
             return self._old.links[name]
-        is_adapter = not self._wanted[name].kind
+        is_adapter = not self._targets[name].kind
         return _UNUSED if is_adapter else None
 
     def _keeps_master(self, name: str) -> bool:
         current = self._current(name)
         if current is None or current.master in self._deleted:
             return False
-        return current.master == self._wanted[name].master
+        return current.master == self._targets[name].master
 
     def _is_changed(self, name: str) -> bool:
-        link = self._wanted[name]
+        """Return whether an interface needs any command."""
+        link = self._targets[name]
         if self._current(name) != link or not self._keeps_master(name):
             return True
         # The kernel lowers the MTU of a VLAN interface together with that of its parent.
-        return link.kind == "vlan" and link.parent in self._wanted and self._is_changed(link.parent)
+        if link.kind == "vlan" and link.parent in self._targets:
+            return self._is_changed(link.parent)
+        return False
 
     def _release(self, name: str, link: ReplicaLink) -> Iterator[LinuxCommand]:
         """Take the obsolete addresses, static groups and master from an interface that continues to exist."""
@@ -195,7 +202,8 @@ class _Reconciler:
         flags = _changes(current.flags, link.flags, _FLAG_DEFAULTS)
         if link.mtu and not self._is_bond_member(link):  # A member follows the MTU of its bond.
             flags["mtu"] = str(link.mtu)
-        yield command("ip", "link", "set", name, *_words(flags), "up" if link.is_up else "down")
+        state = "up" if link.is_up else "down"
+        yield command("ip", "link", "set", name, *_words(flags), state)
         yield from self._configure_vlans(name, link, current)
         for address in link.addresses:
             yield _address_command(name, address)
@@ -205,18 +213,21 @@ class _Reconciler:
         return self._current(name) or ReplicaLink()
 
     def _is_bond_member(self, link: ReplicaLink) -> bool:
-        return bool(link.master) and self._wanted[link.master].kind == "bond"
+        return bool(link.master) and self._targets[link.master].kind == "bond"
 
     def _configure_vlans(self, name: str, link: ReplicaLink, current: ReplicaLink) -> Iterator[LinuxCommand]:
+        """Delete the obsolete VLANs of a bridge or its port, and add those that are new or change tagging."""
         is_bridge = link.kind == "bridge"
         place = ("dev", name, "self") if is_bridge else ("dev", name)
         # A port loses its VLANs when it leaves its bridge.
-        old_vlans = current.vlans if is_bridge or self._keeps_master(name) else {}
+        keeps_vlans = is_bridge or self._keeps_master(name)
+        old_vlans = current.vlans if keeps_vlans else {}
         for vlan in old_vlans:
             if vlan not in link.vlans:
                 yield command("bridge", "vlan", "del", "vid", vlan, *place)
         for vlan, is_untagged in link.vlans.items():
-            if old_vlans.get(vlan) is not is_untagged:
+            is_unchanged = vlan in old_vlans and old_vlans[vlan] == is_untagged
+            if not is_unchanged:
                 flags = ("pvid", "untagged") if is_untagged else ()
                 yield command("bridge", "vlan", "add", "vid", vlan, *flags, *place)
 
@@ -225,7 +236,8 @@ class _Reconciler:
         if not link.master:
             return
         current = self._old.links[name] if self._keeps_master(name) else ReplicaLink()
-        if options := _changes(current.port_options, link.port_options, DEFAULTS[BRIDGE_PORT]):
+        options = _changes(current.port_options, link.port_options, DEFAULTS[BRIDGE_PORT])
+        if options:
             yield command("ip", "link", "set", name, "type", BRIDGE_PORT, *_words(options))
         for group, vlan in link.groups:
             if (group, vlan) not in current.groups:
@@ -237,11 +249,14 @@ class _Reconciler:
         A querier starts last, because its first query may use an address of the bridge.
         """
         current = self._current_or_default(name)
-        if link.options.get(_QUERIER) == "1" and current.options.get(_QUERIER) != "1":
+        had_querier = current.options.get(_QUERIER) == "1"
+        has_querier = link.options.get(_QUERIER) == "1"
+        if has_querier and not had_querier:
             yield command("ip", "link", "set", name, "type", "bridge", _QUERIER, 1)
         for vlan, new_options in link.vlan_options.items():
             old_options = current.vlan_options.get(vlan, {})
-            if options := _changes(old_options, new_options, DEFAULTS["bridge"]):
+            options = _changes(old_options, new_options, DEFAULTS["bridge"])
+            if options:
                 yield command("bridge", "vlan", "global", "set", "vid", vlan, "dev", name, *_words(options))
 
 
@@ -249,20 +264,21 @@ def _links_to_delete(old: LinkTable, new: LinkTable) -> list[str]:
     """Return the virtual interfaces that disappear or must be created again, each after its parent."""
     deleted: list[str] = []
     for name, link in old.links.items():
-        if not link.kind:
+        is_adapter = not link.kind
+        if is_adapter:
             continue
-        wanted = new.links.get(name)
-        if wanted is None or not _can_change_in_place(link, wanted) or link.parent in deleted:
+        can_stay = name in new.links and _can_change_in_place(link, new.links[name])
+        if not can_stay or link.parent in deleted:
             deleted.append(name)
     return deleted
 
 
-def _options_to_set(current: ReplicaLink, wanted: ReplicaLink) -> dict[str, str]:
+def _options_to_set(current: ReplicaLink, target: ReplicaLink) -> dict[str, str]:
     """Return the changed options of a bond or a bridge, except those that cannot be set at this point."""
-    options = _changes(current.options, wanted.options, DEFAULTS.get(wanted.kind, {}))
+    options = _changes(current.options, target.options, DEFAULTS.get(target.kind, {}))
     if options.get(_QUERIER) == "1":
         del options[_QUERIER]  # The querier starts in a later stage, when the bridge has its addresses.
-    if wanted.options.get("miimon") == "0":  # The kernel then rejects the delays.
+    if target.options.get("miimon") == "0":  # The kernel then rejects the delays.
         for delay in BOND_DELAYS:
             options.pop(delay, None)
     return options
@@ -281,9 +297,12 @@ def _can_change_in_place(old: ReplicaLink, new: ReplicaLink) -> bool:
 
 def _changes(old: Options, new: Options, defaults: Options) -> dict[str, str]:
     """Return the settings that differ. A removed setting returns to its default, if it has one."""
-    wanted = {key: defaults[key] for key in old if defaults.get(key)}
-    wanted.update(new)
-    return {key: value for key, value in wanted.items() if value != old.get(key)}
+    target = {}
+    for key in old:
+        if defaults.get(key):
+            target[key] = defaults[key]
+    target.update(new)
+    return {key: value for key, value in target.items() if value != old.get(key)}
 
 
 def _words(options: Options) -> list[str]:
@@ -295,4 +314,6 @@ def _words(options: Options) -> list[str]:
 
 def _group_command(action: str, name: str, link: ReplicaLink, group: str, vlan: int | None) -> LinuxCommand:
     words = ["bridge", "mdb", action, "dev", link.master, "port", name, "grp", group, "permanent"]
-    return command(*words) if vlan is None else command(*words, "vid", vlan)
+    if vlan is None:
+        return command(*words)
+    return command(*words, "vid", vlan)

@@ -45,7 +45,9 @@ class MulticastTimers:
                 if has_other_timers or bridge.querier.is_on:
                     timers_s += _of_bridge(bridge)
         finite_s = [timer_s for timer_s in timers_s if math.isfinite(timer_s)]
-        return max(finite_s) + _REPORT_DELAY_S if finite_s else 0.0
+        if not finite_s:
+            return 0.0
+        return max(finite_s) + _REPORT_DELAY_S
 
     def are_affected_by(self, transition: StepTransition) -> bool:
         """Return whether a step can stop or start queries or reports, or change their path."""

@@ -93,12 +93,13 @@ class RehearsalNetwork:
         # A step cannot add a switch or a spanning tree, so all states get them if any state needs them.
         all_networks = self._networks.values()
         switches = dict(network.switches)
-        if any(STAND_IN in other.switches for other in all_networks):
+        needs_stand_in = any(STAND_IN in built.switches for built in all_networks)
+        if needs_stand_in:
             switches.setdefault(STAND_IN, stand_in_switch(self.vlans))
         section: Section = {"subnet": str(self._subnet), "switches": switches, "nodes": self._nodes(network)}
         if network.links:
             section["links"] = network.links
-        if any(other.has_loop for other in all_networks):
+        if any(built.has_loop for built in all_networks):
             section["spanning_tree"] = True
         return section
 
@@ -134,7 +135,8 @@ class RehearsalNetwork:
         """Build the network of a state, with the switches and cards of all other states too."""
         with_all_switches = replace(state, switches={**self._switches, **state.switches})
         layout = with_all_switches.layout()
-        cables = {card: layout.cables[card] for card in self.cards if card not in self._peers}
+        cards_on_switches = [card for card in self.cards if card not in self._peers]
+        cables = {card: layout.cables[card] for card in cards_on_switches}
         return build_network(replace(layout, cables=cables, vlans=self.vlans))
 
 
@@ -162,12 +164,14 @@ def _with_old_citations(old: Any, new: Any) -> Any:
     if not (isinstance(old, dict) and isinstance(new, dict)):
         return new
     merged = dict(new)
-    for key in (old.keys() & new.keys()) - _CITATIONS:
-        merged[key] = _with_old_citations(old[key], new[key])
+    for key in new:
+        if key in old and key not in _CITATIONS:
+            merged[key] = _with_old_citations(old[key], new[key])
     return merged
 
 
 def _without_citations(value: Any) -> Any:
+    """Return a part of a scenario without the keys that cite configuration lines, at any depth."""
     if isinstance(value, dict):
         return {key: _without_citations(item) for key, item in value.items() if key not in _CITATIONS}
     if isinstance(value, list):
@@ -188,5 +192,6 @@ def _cluster_subnet(state: SiteState) -> IPv4Network:
             subnet = assigned.value.network
             if isinstance(subnet, IPv4Network):
                 # The planner needs enough addresses for all devices.
-                return subnet.supernet(new_prefix=min(subnet.prefixlen, _MAX_PREFIX_LENGTH))
+                prefix_length = min(subnet.prefixlen, _MAX_PREFIX_LENGTH)
+                return subnet.supernet(new_prefix=prefix_length)
     return _PLACEHOLDERS

@@ -25,7 +25,7 @@ from multicast_harness._internal.workflows.change_check.needs.delivery import He
 from multicast_harness._internal.workflows.health.measurement import measure_health
 from multicast_harness._internal.workflows.rehearsal.lab_daemon import has_hidden_split
 from multicast_harness._internal.workflows.rehearsal.network import uses_multicast
-from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of
+from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of, link_needs
 from multicast_harness._internal.workflows.rehearsal.ordering.safety import (
     Harm,
     predict_harm,
@@ -98,7 +98,8 @@ def _predict_step(slot: Slot, before: Assessment, after: Assessment, outsiders: 
     if slot.is_cut_short:
         # The state may be safe only because the next step follows before the multicast timers expire.
         lasting = Assessment(replace(transition.after, lasts_s=None))
-        if after.membership.quorate - lasting.membership.quorate:
+        losing_quorum_later = after.membership.quorate - lasting.membership.quorate
+        if losing_quorum_later:
             return replace(result, deadline_s=transition.step.hold_s, cause=lasting.cause)
     return result
 
@@ -122,7 +123,8 @@ class Observer:
 
     def __init__(self, scenario: RehearsalScenario, history: History) -> None:
         self._scenario, self._history = scenario, history
-        self._cluster = next(tool for tool in history.plan.tools if isinstance(tool, PlanCorosync))
+        clusters = [tool for tool in history.plan.tools if isinstance(tool, PlanCorosync)]
+        self._cluster = clusters[0]
         self._availability = Availability(history, self._cluster)
         self._quorate = {node: self._availability.quorate(node) for node in self._cluster.hosts}
         start = scenario.slots[0]
@@ -148,11 +150,12 @@ class Observer:
         may_flap = uses_multicast(state) and not assessment_of(state).membership.is_whole
         recovery_s = new_ring_s(state) if may_flap else _RECOVERY_S
         length_s = self._availability.regular_s + recovery_s
-        period_s = max(slot.at_s, slot.check_s - length_s), slot.check_s
+        from_s = max(slot.at_s, slot.check_s - length_s)
         names = {node: node for node in self._cluster.hosts}
-        health = measure_health(self._history, self._cluster, period_s, names)
+        health = measure_health(self._history, self._cluster, (from_s, slot.check_s), names)
         working = {node for node in state.running if health.is_working(node)}
-        if self._is_split(slot, working) or (may_flap and health.symptom.is_stalled):
+        is_flapping = may_flap and health.symptom.is_stalled
+        if is_flapping or self._is_split(slot, working):
             return set()
         return working
 
@@ -160,28 +163,31 @@ class Observer:
         """Return the result of one step in the run. ``working`` names the nodes that work after it."""
         slot = predicted.slot
         # The first slot includes the start of the cluster, so only its last second counts.
-        since_s = slot.at_s or slot.check_s - 1
+        is_first_slot = slot.at_s == 0
+        since_s = slot.check_s - 1 if is_first_slot else slot.at_s
         running = [*slot.transition.after.running, *slot.transition.exited]
-        cluster_log = self._history.clusters
-        inquorate_nodes = [
-            node for node in running if not cluster_log.is_quorate(self._cluster, node, slot.check_s)
-        ]
+        inquorate_nodes = self._without_quorum(running, slot.check_s)
         stalls = self._stalls(slot, running, since_s)
+        was_down = bool(running) and self._excused.issuperset(running)
         problem = self._lasting_problem(slot, working, inquorate_nodes, stalls)
         result = replace(
             predicted,
             needs=self._needs(predicted, problem),
             during=self._interrupted(predicted),
             remarks=self._remarks(slot),
-            stall_s=_longest_s(stalls, stalls.keys() - self._excused),
+            stall_s=_longest_s(stalls, self._not_excused(stalls)),
             resolution_s=self._availability.regular_s,
             inquorate=self._periods_without_quorum(slot, running, inquorate_nodes, since_s),
             stalls=stalls,
-            was_down=bool(running) and self._excused.issuperset(running),
+            was_down=was_down,
         )
         result = self._with_fencing(result, since_s)
         harm = self._harm(result, inquorate_nodes)
         return self._with_final_harm(result, predicted, harm)
+
+    def _without_quorum(self, nodes: Sequence[str], at_s: int) -> list[str]:
+        cluster_log = self._history.clusters
+        return [node for node in nodes if not cluster_log.is_quorate(self._cluster, node, at_s)]
 
     def _periods_without_quorum(
         self, slot: Slot, running: Sequence[str], inquorate_nodes: Sequence[str], since_s: float
@@ -261,11 +267,14 @@ class Observer:
 
     def _describe_exit(self, slot: Slot) -> str:
         """Name the nodes on which corosync has failed by the end of a step, or return an empty string."""
-        nodes = [end.host for end in self._history.clusters.failures(self._cluster.number, slot.check_s)]
+        failures = self._history.clusters.failures(self._cluster.number, slot.check_s)
+        nodes = [failure.host for failure in failures]
         return f"corosync has exited on {join_names(nodes)}" if nodes else ""
 
     def _is_split(self, slot: Slot, nodes: Iterable[str]) -> bool:
-        rings = {self._history.clusters.members(self._cluster.number, node, slot.check_s) for node in nodes}
+        """Return whether some nodes report different memberships when a step is checked."""
+        cluster_log = self._history.clusters
+        rings = {cluster_log.members(self._cluster.number, node, slot.check_s) for node in nodes}
         return len(rings) > 1
 
     def _still_stalled(self, slot: Slot, stalls: Mapping[str, Sequence[_Period]]) -> list[str]:
@@ -273,8 +282,10 @@ class Observer:
         overdue_s = slot.check_s - self._availability.regular_s
         nodes = []
         for node, periods in stalls.items():
-            if any(from_s < overdue_s and until_s > slot.check_s for from_s, until_s in periods):
-                nodes.append(node)
+            for from_s, until_s in periods:
+                if from_s < overdue_s and until_s > slot.check_s:
+                    nodes.append(node)
+                    break
         return nodes
 
     def _with_fencing(self, result: StepResult, since_s: float) -> StepResult:
@@ -349,7 +360,8 @@ class Observer:
         # the light load of a rehearsal, but only seconds in a busy cluster.
         state = slot.transition.after
         stall_s = result.stall_s or 0.0
-        if uses_multicast(state) and stall_s > new_ring_s(state) + result.resolution_s:
+        tolerated_s = new_ring_s(state) + result.resolution_s
+        if uses_multicast(state) and stall_s > tolerated_s:
             return f"messages stall for {stall_s:.0f} s, which splits a busy cluster"
         return ""
 
@@ -357,7 +369,8 @@ class Observer:
         """Return corosync's own messages about a rejected reload, or else the predicted remarks."""
         messages = []
         for record in self._history.clusters.rejected_reloads:
-            if slot.at_s <= record.at_s < slot.end_s and record.message not in messages:
+            is_during_step = slot.at_s <= record.at_s < slot.end_s
+            if is_during_step and record.message not in messages:
                 messages.append(record.message)
         if not messages:
             return slot.transition.remarks
@@ -393,6 +406,7 @@ class Observer:
             if nodes:
                 verb = "have" if len(nodes) > 1 else "has"
                 return f"{join_names(nodes)} {verb} no vote of the quorum device"
+
         failed_links = []
         for link in down:
             is_link_of_need = need == f"link{link.link}"
@@ -424,7 +438,9 @@ class Observer:
     def _interrupted(self, predicted: StepResult) -> tuple[str, ...]:
         """Return the needs other than quorum that fail only while a step takes effect."""
         slot = predicted.slot
-        probed = self._scenario.probes.names.get(slot.at_s, {}) if slot.phases else {}
+        probed: list[str] = []
+        if slot.phases:
+            probed = list(self._scenario.probes.names.get(slot.at_s, {}))
         # The prediction stands for a need without a probe, and for the effects of single switch commands.
         names = [name for name in predicted.during if name not in probed]
         for name in probed:
@@ -447,12 +463,14 @@ def _longest_s(periods: Mapping[str, Sequence[_Period]], nodes: Iterable[str]) -
 def _prediction_stands(predicted: StepResult) -> bool:
     """Return whether a step may be as harmful as predicted, although a run has shown no harm."""
     state = predicted.slot.transition.after
-    links = [need for name, need in predicted.needs.items() if name.startswith("link")]
+    links = link_needs(predicted.needs)
     if not any(link.health is Health.BROKEN for link in links):
         return False
     # A run shows one timing of the queries and reports, whereas the prediction covers the worst timing.
+    if uses_multicast(state):
+        return True
     # In a lab, an MLAG peer that is off still forwards for the other peer, whose settings may be worse.
-    return uses_multicast(state) or not state.off.isdisjoint(state.setting.mlag_peers)
+    return any(device in state.setting.mlag_peers for device in state.off)
 
 
 def _verb(nodes: Sequence[str]) -> str:

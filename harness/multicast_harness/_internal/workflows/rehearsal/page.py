@@ -101,5 +101,6 @@ class RunbookTimeline:
 
     def _position(self, at_s: float) -> float:
         """Return the horizontal position of a time. A time outside the chart is moved to its edge."""
-        elapsed_s = min(max(0.0, at_s - self._from_s), self.length_s)
+        elapsed_s = max(0.0, at_s - self._from_s)
+        elapsed_s = min(elapsed_s, self.length_s)
         return elapsed_s * _CHART_WIDTH / self.length_s

@@ -71,7 +71,8 @@ def _with_recorded_daemons(state: SiteState, old: Site) -> SiteState:
     files.update(deviating)
     running = {}
     for node in state.running:
-        if node not in stopped and node in cluster_nodes(files[node]):
+        is_listed_in_own_file = node in cluster_nodes(files[node])
+        if is_listed_in_own_file and node not in stopped:
             running[node] = files[node]
     return replace(state, files=files, running=running)
 
@@ -85,14 +86,20 @@ def _deviating_configs(state: SiteState, old: Site) -> dict[str, ClusterConfig]:
         if not node or file.member.name not in differing:
             continue
         # The file is resolved as the new version of a site that has no other corosync.conf.
+        remaining_files = []
+        for site_file in old.files:
+            is_other_cluster_file = site_file.cluster is not None and site_file is not file
+            if not is_other_cluster_file:
+                remaining_files.append(site_file)
         with_this_file = replace(old)
-        with_this_file.files = [other for other in old.files if other.cluster is None or other is file]
+        with_this_file.files = remaining_files
         _usual_config, own_config = resolve_clusters([old, with_this_file])
         configs[node] = own_config
     return configs
 
 
 def _node_of(host: str, state: SiteState, site: Site) -> str:
+    """Return the node to which the host name of an archive refers, or an empty string."""
     return match_device_name(site.aliases.get(host, host), list(state.files))
 
 
@@ -128,10 +135,13 @@ def _sysctl_commands(host_state: HostNetworkState) -> dict[str, list[LinuxComman
 
 def _is_policy_route(route: Route) -> bool:
     """Return whether a route is in a table that only a routing rule uses, and has a single next hop."""
-    return route.options.get("table", "main") not in {"main", "local"} and not route.nexthops
+    table = route.options.get("table", "main")
+    is_multipath = bool(route.nexthops)
+    return table not in {"main", "local"} and not is_multipath
 
 
 def _policy_route(route: Route) -> PolicyRoute:
+    """Return the arguments of ``ip route`` for a recorded route, with the parts that the route depends on."""
     argv = route.command("add").argv
     words = argv[argv.index("add") + 1 :]
     # Without an option for the address family, only the prefix shows the family of a default route.

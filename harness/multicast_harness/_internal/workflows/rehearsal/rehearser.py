@@ -103,6 +103,11 @@ class RehearsalOutcome:
     offered: ProcedureTrial | None = None
     rollbacks: dict[int, ProcedureTrial] = field(default_factory=dict)
 
+    @property
+    def recommended(self) -> ProcedureTrial:
+        """The offered procedure if there is one, or else the main one."""
+        return self.offered or self.main
+
 
 class _Alternative(NamedTuple):
     """A procedure to try if the first one fails.
@@ -174,7 +179,8 @@ class Rehearser:
             if main.is_rehearsed and not trial.is_rehearsed:
                 continue  # A mere prediction does not outweigh a failure in the lab.
             # The user's own steps, and a rollout that needs an extra measure, remain failed.
-            if given is None and (alternative.is_order or is_repair):
+            is_acceptable = alternative.is_order or is_repair
+            if given is None and is_acceptable:
                 return replace(outcome, main=trial)
             return replace(outcome, offered=trial)
         return outcome
@@ -326,7 +332,10 @@ def _lab_assumptions(history: History) -> Iterator[Assumption]:
     plan = history.plan
     for entry in (*plan.assumptions, *Selector(history).defaults_of_run()):
         is_temporary = Path(entry.file).name == plan.file.name
-        yield replace(entry, file=SOURCE, line=0, text="") if is_temporary else entry
+        if is_temporary:
+            yield replace(entry, file=SOURCE, line=0, text="")
+        else:
+            yield entry
 
 
 def _describe_error(error: Exception, backend: str) -> str:

@@ -107,14 +107,16 @@ class Rehearsal:
 
     def _runbook(self, title: str, trial: ProcedureTrial) -> Runbook:
         # The rollbacks belong to the offered procedure if there is one.
-        has_rollbacks = trial is (self.outcome.offered or self.outcome.main)
+        has_rollbacks = trial is self.outcome.recommended
         rollbacks = self.outcome.rollbacks if has_rollbacks else {}
         is_sound = self.end_state.exit_code is not ExitCode.FAILED
         return Runbook.of(title, trial, rollbacks, is_end_state_sound=is_sound)
 
     def with_obstacles(self) -> Rehearsal:
         """Return the result with the changes that the runbook's commands do not perform in ``unapplied``."""
-        reasons = self.safe_runbook.obstacles if self.safe_runbook else []
+        if self.safe_runbook is None:
+            return self
+        reasons = self.safe_runbook.obstacles
         if not reasons:
             return self
         obstacles = [Unverified(file="", reason=reason) for reason in reasons]
@@ -227,7 +229,8 @@ class Rehearsal:
             yield f"Not verifiable: {limits[0].reason}"
         for runbook in self.runbooks:
             yield f"{runbook.title}:" if runbook is self.procedure else "Steps:"
-            yield from (f"  {step.number}. {step.text}" for step in runbook.steps)
+            for step in runbook.steps:
+                yield f"  {step.number}. {step.text}"
 
     def lines(self, *, show_all: bool = False, width: int | None = None) -> Iterator[str]:
         """Yield the text report, which begins and ends with the verdict.
@@ -271,10 +274,11 @@ class Rehearsal:
     @property
     def need_states(self) -> list[tuple[str, str, str]]:
         """The title of each need, with its state before and after the offered procedure or the main one."""
-        trial = self.outcome.offered or self.outcome.main
+        trial = self.outcome.recommended
         initial, final = trial.results[0].needs, trial.final_needs
         states = []
-        for name, need in {**initial, **final}.items():
+        all_needs = {**initial, **final}
+        for name, need in all_needs.items():
             before = _describe_health(initial.get(name))
             after = _describe_health(final.get(name))
             states.append((need.title, before, after))
@@ -282,11 +286,12 @@ class Rehearsal:
 
     def as_data(self) -> dict[str, object]:
         """Return the result as a JSON document."""
+        procedure = None if self.procedure is None else self.procedure.as_data()
         return {
             "status": self.status,
             "verdict": self.verdict,
             "runbook": self.runbook.as_data(),
-            "procedure": self.procedure and self.procedure.as_data(),
+            "procedure": procedure,
             "end_state": self.end_state.as_data(),
             "unapplied": [asdict(item) for item in self.unapplied],
             "assumptions": [assumption.as_data() for assumption in self.assumptions],

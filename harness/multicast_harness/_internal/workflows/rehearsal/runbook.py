@@ -68,14 +68,16 @@ class RunbookStep:
     @cached_property
     def rollback_steps(self) -> list[RunbookStep]:
         """The steps of the rehearsed rollback with their commands. An unsafe rollback has none."""
-        if self.rollback is None or not self.rollback.is_safe or not self.has_commands:
+        if not self.has_commands:
+            return []
+        if self.rollback is None or not self.rollback.is_safe:
             return []
         # The first result describes the cluster before the rollout.
         results = self.rollback.results[self.number + 1 :]
-        return [
-            RunbookStep(number=number, result=result, has_commands=True)
-            for number, result in enumerate(results, 1)
-        ]
+        steps = []
+        for number, result in enumerate(results, 1):
+            steps.append(RunbookStep(number=number, result=result, has_commands=True))
+        return steps
 
     @property
     def rollback_status(self) -> str:
@@ -122,7 +124,8 @@ class RunbookStep:
         elif result.stall_s is not None:
             parts.append(describe_stall(result))
         if result.fencing is not None and result.fencing.margin_s is not None:
-            parts.append(f"{max(0.0, result.fencing.margin_s):.0f} s of margin before fencing")
+            margin_s = max(0.0, result.fencing.margin_s)
+            parts.append(f"{margin_s:.0f} s of margin before fencing")
         if result.during:
             titles = [result.needs[name].title for name in result.during]
             parts.append(f"briefly interrupts {join_names(titles)}")

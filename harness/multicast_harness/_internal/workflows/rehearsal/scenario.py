@@ -26,7 +26,7 @@ from multicast_harness._internal.workflows.change_check.needs.state import (
 from multicast_harness._internal.workflows.rehearsal.host_links import host_table
 from multicast_harness._internal.workflows.rehearsal.links import LinkTable, reconcile
 from multicast_harness._internal.workflows.rehearsal.network import LinkName, RehearsalNetwork, uses_multicast
-from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of
+from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of, link_needs
 from multicast_harness._internal.workflows.rehearsal.ordering.steps import StepAction
 from multicast_harness._internal.workflows.rehearsal.ordering.transients import (
     LINK_RESTART_S,
@@ -163,24 +163,33 @@ class RehearsalScenario:
         """Return the traffic entry that runs corosync."""
         start = self._states[0]
         # Each message causes 30 token rotations, which determine the cost of a large or long rehearsal.
-        is_expensive = len(self.nodes) > SMALL_CLUSTER or any(uses_multicast(state) for state in self._states)
+        is_large = len(self.nodes) > SMALL_CLUSTER
+        is_expensive = is_large or any(uses_multicast(state) for state in self._states)
         section: Section = {
             "corosync": self.nodes,
             "tool": "system",
             "messages": "0.5/s" if is_expensive else "1/s",
             "size": _MESSAGE_BYTES,
         }
-        if ageing_s := self.slots[0].ageing_s:
-            section["starts"] = OneLine(dict.fromkeys(start.running, duration(ageing_s)))
-        if server := _quorum_server(self._states):
-            section["quorum_device"] = server
-        if policy := self._setting.policy:
-            fencing = OneLine(fencing_section(policy, start.config.quorum.device_sync_timeout_s))
-            if self.fences:
-                # A reset node stays off, because the later steps would not suit its initial state.
-                fencing.update(tool="system", boot_time="24h")
-            section["fencing"] = fencing
+        ageing_s = self.slots[0].ageing_s
+        if ageing_s:
+            start_times = dict.fromkeys(start.running, duration(ageing_s))
+            section["starts"] = OneLine(start_times)
+        quorum_server = _quorum_server(self._states)
+        if quorum_server:
+            section["quorum_device"] = quorum_server
+        if self._setting.policy:
+            section["fencing"] = self._fencing()
         return section
+
+    def _fencing(self) -> Section:
+        """Return the fencing settings of the cluster's traffic entry."""
+        sync_timeout_s = self._states[0].config.quorum.device_sync_timeout_s
+        fencing = OneLine(fencing_section(self._setting.policy, sync_timeout_s))
+        if self.fences:
+            # A reset node stays off, because the later steps would not suit its initial state.
+            fencing.update(tool="system", boot_time="24h")
+        return fencing
 
     def _steps(self, number: int, slot: Slot) -> Iterator[Section]:
         """Yield the timeline entries for one step of the rollout. Only the first entry has a name."""
@@ -257,9 +266,14 @@ class RehearsalScenario:
             was_off = any(card.host in before.off for card in cards)
             is_off = any(card.host in after.off for card in cards)
             restarts = any(restarts_link(before, after, card) for card in cards)
-            if not was_off and (is_off or restarts):
+            if was_off and is_off:
+                continue
+            if is_off:
                 going_down.append(link)
-            if not is_off and (was_off or restarts):
+            elif was_off:
+                coming_up.append(link)
+            elif restarts:
+                going_down.append(link)
                 coming_up.append(link)
         return going_down, coming_up
 
@@ -287,7 +301,8 @@ class RehearsalScenario:
             block_name = f"{name.replace('.', '-')}-{label}"
             self._blocks[block_name] = {"commands": format_commands(commands)}
             block_names.append(block_name)
-        if new.config is not None and new.config is not old.config and name in self.nodes:
+        has_new_file = new.config is not old.config and name in self.nodes
+        if has_new_file and new.config is not None:
             block_names.append(self._record_file(new.config))
         return block_names
 
@@ -325,17 +340,22 @@ class RehearsalScenario:
         yield from self._final_expectations()
 
     def _final_expectations(self) -> Iterator[Section]:
+        """Yield the expectations for the fencing, the links, the quorum device and the other needs."""
         end_s, final = self.slots[-1].check_s, self.assessments[-1]
         configs = final.state.running.values()
         at_end = {"cluster": CLUSTER, "at": duration(end_s)}
-        if self._setting.policy and all(state.can_fence for state in self._states):
-            yield OneLine(at_end, since=duration(math.floor(self.slots[0].check_s)), fenced="none")
+        is_always_armed = all(state.can_fence for state in self._states)
+        if self._setting.policy and is_always_armed:
+            first_check_s = math.floor(self.slots[0].check_s)
+            yield OneLine(at_end, since=duration(first_check_s), fenced="none")
         # Only kronosnet reports the state of its links.
-        if all(config.transport is Transport.KNET for config in configs) and not _has_broken_link(final):
+        reports_links = all(config.transport is Transport.KNET for config in configs)
+        if reports_links and not _has_broken_link(final):
             yield OneLine(at_end, links="up")
         if any(config.quorum.device for config in configs):
             yield OneLine(at_end, device_vote="all")
-        for names in self.probes.names.get(end_s, {}).values():
+        final_probes_by_need = self.probes.names.get(end_s, {})
+        for names in final_probes_by_need.values():
             for name in names:
                 yield OneLine(connects=name, at=duration(end_s))
 
@@ -379,10 +399,8 @@ def _quorum_server(states: Sequence[SiteState]) -> str:
 
 def _has_broken_link(assessment: Assessment) -> bool:
     """Return whether any pair of nodes cannot use a corosync link that both have."""
-    for name, need in assessment.needs.items():
-        if name.startswith("link") and need.health is Health.BROKEN and need.pairs:
-            return True
-    return False
+    broken_links = [link for link in link_needs(assessment.needs) if link.health is Health.BROKEN]
+    return any(link.pairs for link in broken_links)
 
 
 def _ageing_steps(first: Slot) -> list[Section]:
@@ -416,7 +434,8 @@ def _group_address_arguments(state: SiteState, node: str, config: ClusterConfig)
     if not config.transport.needs_multicast:
         return ()
     group = parse_address(config.rings[0].group)
-    first_address = next(iter(link_addresses(config, node).values()), None)
+    addresses = list(link_addresses(config, node).values())
+    first_address = addresses[0] if addresses else None
     if group is None or first_address is None:
         return ()
     assigned = state.hosts[node].find(first_address)

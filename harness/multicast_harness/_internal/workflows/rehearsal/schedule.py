@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 
 from multicast_harness._internal.workflows.change_check.needs.state import SiteState
 from multicast_harness._internal.workflows.rehearsal.multicast_timers import MulticastTimers
-from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of
+from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of, link_needs
 from multicast_harness._internal.workflows.rehearsal.ordering.steps import (
     Operation,
     RolloutStep,
@@ -132,15 +132,16 @@ def _step_slot(previous: Slot, transition: StepTransition, expiry_s: float) -> S
     """Return a slot that outlasts ``expiry_s``, unless the step has a fixed duration, as a reboot does."""
     step = transition.step
     has_fixed_duration = bool(step.hold_s and step.operations)
-    slot = _next_slot(previous, transition, expiry_s=0.0 if has_fixed_duration else expiry_s)
+    awaited_s = 0.0 if has_fixed_duration else expiry_s
+    slot = _next_slot(previous, transition, expiry_s=awaited_s)
     length_s = slot.check_s - slot.at_s
     return replace(slot, is_cut_short=length_s < expiry_s)
 
 
 def _has_link_outage(state: SiteState) -> bool:
     """Return whether a state fails regardless of the lab's result, so that restarts would show nothing."""
-    needs = assessment_of(state).needs
-    return any(need.is_outage for name, need in needs.items() if name.startswith("link"))
+    links = link_needs(assessment_of(state).needs)
+    return any(link.is_outage for link in links)
 
 
 def _first_slot(start: SiteState, timers: MulticastTimers) -> Slot:
@@ -183,13 +184,18 @@ def _final_restarts(start: SiteState, transitions: Sequence[StepTransition]) -> 
     """
     state = final_state(start, transitions)
     nodes = _running_since_last_change(state, transitions)
-    if len(state.running) > SMALL_CLUSTER and not any(state.firewall(host) for host in state.hosts):
+    is_large = len(state.running) > SMALL_CLUSTER
+    if is_large and not _has_any_firewall(state):
         nodes = nodes[:1]  # No connection is tracked, so one restart shows whether the files work.
     for node in nodes:
         restart = Operation(action=StepAction.RESTART, device=node)
         transition = perform(state, RolloutStep(text=f"restart corosync on {node}", operations=(restart,)))
         state = transition.after
         yield transition
+
+
+def _has_any_firewall(state: SiteState) -> bool:
+    return any(state.firewall(host) for host in state.hosts)
 
 
 def _running_since_last_change(final: SiteState, transitions: Sequence[StepTransition]) -> list[str]:
@@ -210,15 +216,7 @@ def _settling_s(transition: StepTransition, phases: Sequence[TransientPhase]) ->
         phases_s = phases[-1].until_s if phases else 0.0
         return phases_s + _MARGIN_S
 
-    # A fault shows only when the token timeout expires.
-    token_s = max(_token_s(before), _token_s(after))
-    if step.devices(*_COROSYNC_ACTIONS):
-        settling_s = token_s + _MARGIN_S + PROBE_S + _device_vote_s(after)
-    elif step.devices(*NETWORK_ACTIONS, *FIREWALL_ACTIONS):
-        settling_s = token_s + _MARGIN_S
-    else:
-        settling_s = 1.0
-
+    settling_s = _fault_detection_s(transition)
     starts_cluster = bool(step.devices(StepAction.START)) and not before.running
     if starts_cluster and _has_pacemaker(after):
         settling_s += _PACEMAKER_S
@@ -229,6 +227,18 @@ def _settling_s(transition: StepTransition, phases: Sequence[TransientPhase]) ->
     if not assessment_of(before).membership.is_whole:  # The partitions may need to merge.
         settling_s += new_ring_s(after) + _device_vote_s(after)
     return settling_s
+
+
+def _fault_detection_s(transition: StepTransition) -> float:
+    """Return the time within which a fault shows that the operations of a step have caused."""
+    step = transition.step
+    # A fault shows only when the token timeout expires.
+    token_s = max(_token_s(transition.before), _token_s(transition.after))
+    if step.devices(*_COROSYNC_ACTIONS):
+        return token_s + _MARGIN_S + PROBE_S + _device_vote_s(transition.after)
+    if step.devices(*NETWORK_ACTIONS, *FIREWALL_ACTIONS):
+        return token_s + _MARGIN_S
+    return 1.0
 
 
 def new_ring_s(state: SiteState) -> float:

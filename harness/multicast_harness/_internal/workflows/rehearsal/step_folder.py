@@ -25,6 +25,7 @@ def step_folder_files(runbook: Runbook, report: str) -> dict[str, FolderFile]:
 
 
 def _steps_entries(steps: Sequence[RunbookStep], parent: str) -> Iterator[_FolderEntry]:
+    """Yield the files of each step, in a separate subfolder of ``parent``."""
     for step in steps:
         name = f"{_numbered(step.number, len(steps))}-{_file_name(step.text)}"
         folder = posixpath.join(parent, name)
@@ -60,7 +61,9 @@ def _host_file_entries(blocks: Sequence[CommandBlock], folder: str) -> Iterator[
         for file in block.files:
             if file.content is None:
                 continue
-            path = file.path.lstrip("/") + (".patch" if file.is_patch else "")
+            path = file.path.lstrip("/")
+            if file.is_patch:
+                path += ".patch"
             for device in block.devices:
                 yield f"{folder}/{_file_name(device)}/{path}", FolderFile(file.content, file.mode)
 
@@ -75,4 +78,7 @@ def _numbered(number: int, total: int) -> str:
 
 
 def _file_name(text: str) -> str:
-    return _UNSAFE_CHARACTERS.sub("-", text)[:_MAX_NAME_LENGTH].strip("-.") or "unnamed"
+    """Turn the text of a step or the name of a device into a short and portable file name."""
+    portable = _UNSAFE_CHARACTERS.sub("-", text)
+    name = portable[:_MAX_NAME_LENGTH].strip("-.")
+    return name or "unnamed"

@@ -31,7 +31,8 @@ def path_lines(state: SiteState) -> Iterator[Place]:
                 if key in _PORT_KEYS:
                     yield switch.configuration.ledger.source, line_number
     for switch in state.switches.values():
-        for vlan in state.setting.vlans & switch.device.vlans.keys():
+        used_vlans = state.setting.vlans & switch.device.vlans.keys()
+        for vlan in used_vlans:
             declaration = switch.device.vlans[vlan].lines.get("vlan")
             if declaration:
                 yield switch.configuration.ledger.source, declaration
@@ -52,10 +53,16 @@ def traffic_lines(old: SiteState, new: SiteState) -> set[Place]:
 
 def _known_ports(state: SiteState) -> list[tuple[str, str]]:
     """Return the switch and the port at each end of a cable, unless the port is guessed or unknown."""
-    ends = [(cable.switch, cable.port) for cable in state.cables.values() if not cable.is_guess]
+    known_cables = [cable for cable in state.cables.values() if not cable.is_guess]
+    ends = [(cable.switch, cable.port) for cable in known_cables]
     for link in state.setting.links:
         ends += link.ends
-    return [(switch, port) for switch, port in ends if port and switch in state.switches]
+
+    known_ends = []
+    for switch, port in ends:
+        if port and switch in state.switches:
+            known_ends.append((switch, port))
+    return known_ends
 
 
 def _transcribed_lines(state: SiteState) -> Iterator[Place]:

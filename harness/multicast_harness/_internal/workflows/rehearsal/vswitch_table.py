@@ -37,9 +37,10 @@ def vswitch_removals(old: VswitchTable, new: VswitchTable, deleted: Collection[s
     parts: list[tuple[str, ...]] = []
     for name, port in old.ports.items():
         # The ports of a deleted bridge disappear with it.
-        if port.bridge in new.bridges and not _is_kept(port, new.ports.get(name), deleted):
+        if port.bridge in new.bridges and not _can_stay(port, new.ports.get(name), deleted):
             parts.append(("del-port", port.bridge, name))
-    parts += [("del-br", name) for name in old.bridges if name not in new.bridges]
+    removed_bridges = [name for name in old.bridges if name not in new.bridges]
+    parts += [("del-br", name) for name in removed_bridges]
     return _transaction(parts)
 
 
@@ -52,7 +53,7 @@ def vswitch_additions(old: VswitchTable, new: VswitchTable, deleted: Collection[
         parts += _column_changes("Bridge", name, old.bridges.get(name, {}), columns)
     for name, port in new.ports.items():
         earlier: Columns = {}
-        if _is_kept(port, old.ports.get(name), deleted):
+        if _can_stay(port, old.ports.get(name), deleted):
             earlier = old.ports[name].columns
         elif len(port.interfaces) > 1:
             parts.append(("add-bond", port.bridge, name, *port.interfaces))
@@ -62,15 +63,21 @@ def vswitch_additions(old: VswitchTable, new: VswitchTable, deleted: Collection[
     return _transaction(parts)
 
 
-def _is_kept(port: VswitchPort, other: VswitchPort | None, deleted: Collection[str]) -> bool:
-    """Return whether two versions of a port differ at most in their columns."""
-    if other is None or any(name in deleted for name in port.interfaces):
+def _can_stay(port: VswitchPort, counterpart: VswitchPort | None, deleted: Collection[str]) -> bool:
+    """Return whether a port and its counterpart in the other table differ at most in their columns."""
+    if counterpart is None:
         return False
-    return (port.bridge, port.interfaces) == (other.bridge, other.interfaces)
+    if any(name in deleted for name in port.interfaces):
+        return False
+    return port.bridge == counterpart.bridge and port.interfaces == counterpart.interfaces
 
 
 def _column_changes(table: str, record: str, old: Columns, new: Columns) -> Iterator[tuple[str, ...]]:
-    assignments = [f"{column}={value}" for column, value in new.items() if old.get(column) != value]
+    """Yield the parts of a command that set the changed columns of a record, and reset the removed ones."""
+    assignments = []
+    for column, value in new.items():
+        if old.get(column) != value:
+            assignments.append(f"{column}={value}")
     for column in old:
         if column in new:
             continue

@@ -66,44 +66,26 @@ def run_rehearsal(
     or is interrupted, ``on_incomplete`` receives the result so far, and then the exception is raised.
     """
     rollout = request.rollout
-    unapplied = list(dict.fromkeys(coverage.obstacles(rollout.states, rollout.source)))
-    if not request.lab:
-        unapplied.append(_only_predicted("--no-lab is set"))
-    backend, unavailable = "", None
-    try:
-        backend = "" if unapplied else _choose_backend()
-    except HostError as error:
-        unavailable = error
-        unapplied.append(_only_predicted(error.missing))
-    activity = ""
-
-    def announce(text: str) -> None:
-        nonlocal activity
-        activity = text
-        on_progress(text)
-
-    def show_time(event: Event) -> None:
-        if isinstance(event, Progress):
-            on_progress(f"{activity}: {event.at_s:.0f} of {event.of_s:.0f} s")
-
-    why_derived = _why_fencing_is_derived(rollout.parser.old, backend)
+    lab = _choose_lab(request)
+    progress = _ProgressReporter(on_progress)
+    why_derived = _why_fencing_is_derived(rollout.parser.old, lab.backend)
     rehearser = Rehearser(
         rollout.parser,
         rollout.given,
         can_fence=not why_derived,
         accepts_degraded=request.end_state.accepts_degraded,
-        on_progress=announce,
+        on_progress=progress.announce,
     )
     is_sound = request.end_state.exit_code is not ExitCode.FAILED
     predicted = rehearser.run(is_end_state_sound=is_sound)
-    if not backend:
+    if not lab.backend:
         if request.rollback:
-            predicted.rollbacks = rehearser.rehearse_rollbacks(predicted.offered or predicted.main)
-        prediction = _result(request, predicted, unapplied, why_derived)
-        if unavailable is None:
+            predicted.rollbacks = rehearser.rehearse_rollbacks(predicted.recommended)
+        prediction = _result(request, predicted, lab.obstacles, why_derived)
+        if lab.error is None:
             return prediction
         on_incomplete(prediction)
-        raise unavailable
+        raise lab.error
 
     on_preliminary(_result(request, predicted, [NOT_YET_REHEARSED], why_derived))
     budget = Budget(DEFAULT_WITHIN_S if request.within_s is None else request.within_s)
@@ -111,21 +93,67 @@ def run_rehearsal(
     try:
         with (
             tempfile.TemporaryDirectory(prefix="mcast-rehearsal-") as folder,
-            closing(ScenarioRuns(backend, Path(folder), budget, show_time)) as runs,
+            closing(ScenarioRuns(lab.backend, Path(folder), budget, progress.show_time)) as runs,
         ):
             rehearser.use_labs(runs)
             outcome = rehearser.run(is_end_state_sound=is_sound)
             if request.rollback:
-                outcome.rollbacks = rehearser.rehearse_rollbacks(outcome.offered or outcome.main)
+                outcome.rollbacks = rehearser.rehearse_rollbacks(outcome.recommended)
     except (KeyboardInterrupt, HarnessError) as error:
-        outcome = outcome or rehearser.outcome_so_far(predicted)
-        cause = "the lab was interrupted" if isinstance(error, KeyboardInterrupt) else "the lab failed"
-        gap = _only_predicted(cause)
-        if outcome.main.is_rehearsed:
-            gap = Unverified(file="", reason=f"the rehearsal is incomplete, because {cause}")
-        on_incomplete(_result(request, outcome, [gap], why_derived))
+        if outcome is None:
+            outcome = rehearser.outcome_so_far(predicted)
+        on_incomplete(_result(request, outcome, [_describe_abort(outcome, error)], why_derived))
         raise
     return _result(request, outcome, [], why_derived)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _LabChoice:
+    """The backend for the labs. If it is empty, ``obstacles`` holds the reasons why no lab can run."""
+
+    backend: str = ""
+    obstacles: tuple[Unverified, ...] = ()
+    error: HostError | None = None
+    """The error to raise after the prediction, if this host cannot run a lab."""
+
+
+def _choose_lab(request: RehearsalRequest) -> _LabChoice:
+    rollout = request.rollout
+    obstacles = list(dict.fromkeys(coverage.obstacles(rollout.states, rollout.source)))
+    if not request.lab:
+        obstacles.append(_only_predicted("--no-lab is set"))
+    if obstacles:
+        return _LabChoice(obstacles=tuple(obstacles))
+    try:
+        return _LabChoice(backend=_choose_backend())
+    except HostError as error:
+        return _LabChoice(obstacles=(_only_predicted(error.missing),), error=error)
+
+
+class _ProgressReporter:
+    """Reports the current activity, and adds the time that its lab has reached."""
+
+    def __init__(self, on_progress: Callable[[str], None]) -> None:
+        self._on_progress = on_progress
+        self._activity = ""
+
+    def announce(self, activity: str) -> None:
+        """Report the start of an activity."""
+        self._activity = activity
+        self._on_progress(activity)
+
+    def show_time(self, event: Event) -> None:
+        """Report the progress of a lab, and ignore its other events."""
+        if isinstance(event, Progress):
+            self._on_progress(f"{self._activity}: {event.at_s:.0f} of {event.of_s:.0f} s")
+
+
+def _describe_abort(outcome: RehearsalOutcome, error: BaseException) -> Unverified:
+    """Return the finding for a lab that has failed or has been interrupted."""
+    cause = "the lab was interrupted" if isinstance(error, KeyboardInterrupt) else "the lab failed"
+    if outcome.main.is_rehearsed:
+        return Unverified(file="", reason=f"the rehearsal is incomplete, because {cause}")
+    return _only_predicted(cause)
 
 
 def _only_predicted(cause: str) -> Unverified:
@@ -136,13 +164,13 @@ def _result(
     request: RehearsalRequest, outcome: RehearsalOutcome, gaps: Sequence[Unverified], why_derived: str
 ) -> Rehearsal:
     """Return the result for an outcome. ``gaps`` are the reasons why labs have not run all of it."""
-    rollout, trial = request.rollout, outcome.offered or outcome.main
+    rollout, trial = request.rollout, outcome.recommended
     unapplied = (*gaps, *_unapplied(outcome, rollout.parser, rollout.source), *request.end_state.unverified)
     doubts = list(_doubts(outcome.main))
     if request.lab and not outcome.main.is_rehearsed:
         doubts.append("this is a prediction that no lab has confirmed")
-    if not trial.is_rehearsed:
-        why_derived = why_derived or _NO_REPLICA
+    if not trial.is_rehearsed and not why_derived:
+        why_derived = _NO_REPLICA
     rehearsal = Rehearsal(
         outcome=outcome,
         end_state=request.end_state,
@@ -185,16 +213,21 @@ def _unapplied(outcome: RehearsalOutcome, parser: StepParser, source: str) -> It
     if missing and main.harmful_step is None:
         reason = f"the steps do not lead to the new state; these are missing: {'; '.join(missing)}"
         yield Unverified(file="", reason=reason)
-    for need in main.final_needs.values():
+    yield from _unknown_needs(main)
+    yield from coverage.blocking_bridges(transitions)
+    yield from coverage.distrusted_device(parser.old, parser.new, source)
+    yield from coverage.guessed_ports(transitions, source)
+    yield from coverage.unrelated_hosts(transitions, (parser.old, parser.new))
+
+
+def _unknown_needs(trial: ProcedureTrial) -> Iterator[Unverified]:
+    """Yield a finding for each need whose state is unknown at the end of a procedure."""
+    for need in trial.final_needs.values():
         if need.health is Health.UNKNOWN and need.name != QUORUM:  # The links give the reason.
             reason = (
                 f"{need.title} is unknown, because {need.reason}; --ignore-need {need.name} leaves it out"
             )
             yield Unverified(file="", reason=reason)
-    yield from coverage.blocking_bridges(transitions)
-    yield from coverage.distrusted_device(parser.old, parser.new, source)
-    yield from coverage.guessed_ports(transitions, source)
-    yield from coverage.unrelated_hosts(transitions, (parser.old, parser.new))
 
 
 def _missing_steps(parser: StepParser, state: SiteState) -> list[str]:
@@ -220,9 +253,12 @@ def _payload_rules(trial: ProcedureTrial) -> list[Assumption]:
     omissions: list[Assumption] = []
     for slot in trial.scenario.slots:
         state = slot.transition.after
-        for firewall in filter(None, map(state.firewall, state.hosts)):
-            omissions += firewall.lab_rules.omissions
-    return [entry for entry in dict.fromkeys(omissions) if entry.reason.endswith(HIDDEN_PAYLOAD)]
+        for host in state.hosts:
+            firewall = state.firewall(host)
+            if firewall:
+                omissions += firewall.lab_rules.omissions
+    distinct_omissions = dict.fromkeys(omissions)
+    return [entry for entry in distinct_omissions if entry.reason.endswith(HIDDEN_PAYLOAD)]
 
 
 def _doubts(trial: ProcedureTrial) -> Iterator[str]:

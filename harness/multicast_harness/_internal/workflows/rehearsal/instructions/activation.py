@@ -75,7 +75,8 @@ def _ifupdown2(change: NetworkChange) -> Activation:
     # The reload skips the interfaces that have no "auto" line.
     automatic = started_interfaces(change.after, "auto")
     for name, interface in change.new.items():
-        if name not in automatic and interface.is_declared and change.is_changed(name):
+        is_skipped_by_reload = interface.is_declared and name not in automatic
+        if is_skipped_by_reload and change.is_changed(name):
             lines.append(f"ifup {quote(name)}")
     lines += _link_settings(change)
     lines += _shutdowns(change)
@@ -87,7 +88,9 @@ def _bridge_memberships(change: NetworkChange) -> Iterator[str]:
     remaining_vlans = {(new.parent, new.vlan) for new in change.new.values()}
     for old in change.old.values():
         bridge = change.after.device.bridges.get(old.parent)
-        if bridge is None or not bridge.vlan_aware or (old.parent, old.vlan) in remaining_vlans:
+        if bridge is None or not bridge.vlan_aware:
+            continue
+        if (old.parent, old.vlan) in remaining_vlans:
             continue
         untagged, _ = change.after.tracer.bridge_vlans(bridge.name, bridge.name, ())
         if old.vlan != untagged:  # The bridge itself still uses its untagged VLAN.
@@ -116,7 +119,8 @@ def _network_manager(restarts: Restarts) -> Activation:
     for interface in with_profile:
         lines += _profile_updates(interface, profiles[interface.name], restarts)
     lines += _reattachments(kept_running, profiles, restarts)
-    live_bridges = [interface.name for interface in kept_running if change.is_live_bridge(interface.name)]
+    running_names = [interface.name for interface in kept_running]
+    live_bridges = [name for name in running_names if change.is_live_bridge(name)]
     lines += _link_settings(change, complete=live_bridges)
     return Activation(probe="nmcli general status", after=lines)
 
@@ -188,7 +192,8 @@ def _return_test(interface: ActiveInterface, restarts: Restarts) -> str:
 
 def _bond_resets(change: NetworkChange) -> Iterator[str]:
     """Yield the commands that restore the default options of bonds, which a new activation leaves alone."""
-    for name in sorted(change.restarted_bonds - change.recreated):
+    surviving_bonds = change.restarted_bonds - change.recreated
+    for name in sorted(surviving_bonds):
         changed_options = change.changed_options(name)
         resets = {}
         for option, default in BOND_RESTART_DEFAULTS.items():
@@ -242,13 +247,16 @@ def _profile_rank(interface: ActiveInterface) -> int:
 def _reload(restarts: Restarts, probe: str, reload: Sequence[str]) -> Activation:
     """Return the activation for a tool that only creates virtual devices, and does not change them."""
     change, rebuilt = restarts.change, restarts.certain
-    kept_devices = [name for name, interface in change.old.items() if interface.kind and name not in rebuilt]
+    virtual_devices = [name for name, interface in change.old.items() if interface.kind]
+    surviving_devices = [name for name in virtual_devices if name not in rebuilt]
+    removed_names = [interface.name for interface in change.removed]
+
     lines = list(_deletions(change, rebuilt))
     lines += _withdrawals(change, change.new)
     lines += reload
     # The daemon would restore the settings of a card for as long as it manages the card.
-    lines += _withdrawals(change, change.old.keys() - change.new.keys())
-    lines += _link_settings(change, complete=kept_devices)
+    lines += _withdrawals(change, removed_names)
+    lines += _link_settings(change, complete=surviving_devices)
     lines += _shutdowns(change)
     return Activation(probe=probe, after=lines)
 
@@ -307,9 +315,11 @@ def _starts(change: NetworkChange, started: Collection[str]) -> Iterator[str]:
 
 def _needs_attachment(change: NetworkChange, port: ActiveInterface, started: Collection[str]) -> bool:
     """Return whether ``ip`` must add a port to its master. A master that starts adds its ports itself."""
-    if not port.master or port.master in started or change.has_ovs_master(port):
+    has_linux_master = bool(port.master) and not change.has_ovs_master(port)
+    if not has_linux_master or port.master in started:
         return False
-    return port.name in started or port.master != change.previous(port.name).master
+    has_new_master = port.master != change.previous(port.name).master
+    return has_new_master or port.name in started
 
 
 def _attachment(change: NetworkChange, port: ActiveInterface) -> Iterator[str]:
@@ -327,8 +337,10 @@ def _attachment(change: NetworkChange, port: ActiveInterface) -> Iterator[str]:
 
 
 def _deletions(change: NetworkChange, rebuilt: Collection[str]) -> Iterator[str]:
+    """Yield the commands that delete the removed and the ``rebuilt`` interfaces, from the top down."""
     for interface in reversed(change.old.values()):
-        if interface.is_virtual and (interface.name in rebuilt or interface.name not in change.new):
+        must_go = interface.name in rebuilt or interface.name not in change.new
+        if must_go and interface.is_virtual:
             yield f"ip link delete dev {quote(interface.name)} {_IF_PRESENT}"
 
 
@@ -342,7 +354,8 @@ def _withdrawals(change: NetworkChange, names: Collection[str]) -> Iterator[str]
         unconfigured = ActiveInterface(name=name)
         new = change.new.get(name, unconfigured)
         yield from _removals(old, new)
-        if old.master and old.master != new.master and not change.has_ovs_master(old):
+        leaves_master = bool(old.master) and old.master != new.master
+        if leaves_master and not change.has_ovs_master(old):
             yield f"ip link set dev {quote(name)} nomaster {_IF_PRESENT}"
 
 
@@ -370,7 +383,7 @@ def _removals(old: ActiveInterface, new: ActiveInterface) -> Iterator[str]:
 
 def _additions(old: ActiveInterface, new: ActiveInterface) -> Iterator[str]:
     # The kernel may have removed further addresses and routes together with an old address.
-    loses_address = not set(old.addresses) <= set(new.addresses)
+    loses_address = any(address not in new.addresses for address in old.addresses)
     for address in new.addresses:
         if loses_address or address not in old.addresses:
             yield f"ip address replace {address} dev {quote(new.name)}"
@@ -424,10 +437,12 @@ def _options_to_set(
     changed: Mapping[str, str], specified: Collection[str], *, is_complete: bool
 ) -> dict[str, str]:
     """Return the changed options that ``ip`` can set on a running interface, and that no tool sets."""
-    keys = changed.keys() - BOND_RESTART_OPTIONS
-    if not is_complete:
-        keys -= set(specified)
-    return {key: changed[key] for key in sorted(keys)}
+    options = {}
+    for key in sorted(changed):
+        is_set_by_tool = key in specified and not is_complete
+        if key not in BOND_RESTART_OPTIONS and not is_set_by_tool:
+            options[key] = changed[key]
+    return options
 
 
 def _words(options: Mapping[str, str]) -> str:

@@ -50,7 +50,8 @@ def _nodes_losing_ssh(states: Sequence[SiteState], already_unreachable: Collecti
 def _reconnection_notes(before: SiteState, after: SiteState, lost: Sequence[str]) -> Iterator[str]:
     """Yield a warning for each node that stays reachable, but loses the address of the operator's session."""
     for node in before.setting.nodes:
-        if node in lost or node not in before.hosts or node not in after.hosts:
+        is_in_both_states = node in before.hosts and node in after.hosts
+        if node in lost or not is_in_both_states:
             continue
         old_address = before.management_address(node)
         if old_address is None:

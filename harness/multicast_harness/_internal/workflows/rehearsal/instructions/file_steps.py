@@ -40,9 +40,11 @@ class Loading:
 
 def changed_files(old: Sequence[HostFile], new: Sequence[HostFile]) -> Iterator[FileChange]:
     """Yield the files with known paths whose settings differ between two versions of a host."""
-    old_texts = {file.path: file.text for file in old if file.path}
-    new_files = {file.path: file for file in new if file.path}
+    old_texts = {file.path: file.text for file in old}
+    new_files = {file.path: file for file in new}
     for path in sorted({*old_texts, *new_files}):
+        if not path:
+            continue
         change = FileChange(path=path, old=old_texts.get(path), new=None)
         if path in new_files:
             change = replace(change, new=new_files[path].text, source=new_files[path].name)
@@ -80,13 +82,14 @@ def file_instructions(
 
 
 def _block(loading: Loading, installation: Sequence[str]) -> tuple[str, ...]:
+    """Return the lines that test a host, run the commands in ``installation``, and load the files."""
     lines = [_SURVIVE_HANGUP]
     if loading.probe:
         # The probe either looks up the program or its unit, or runs the program itself.
-        program = re.sub(r"^(?:command -v|systemctl is-active) ", "", loading.probe).split()[0]
-        lines.append(
-            f'{loading.probe} >/dev/null || {{ echo "this host does not use {program}" >&2; false; }}'
-        )
+        without_lookup = re.sub(r"^(?:command -v|systemctl is-active) ", "", loading.probe)
+        program = without_lookup.split()[0]
+        failure = f'{{ echo "this host does not use {program}" >&2; false; }}'
+        lines.append(f"{loading.probe} >/dev/null || {failure}")
     lines += (*loading.guards, *installation)
     if loading.after:
         lines += ("# Activate.", *loading.after)

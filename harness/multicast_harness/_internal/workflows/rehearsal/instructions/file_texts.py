@@ -182,11 +182,8 @@ def find_edits(old: FileText, new: FileText) -> list[SettingsEdit]:
     for run, next_run in zip_longest(runs, runs[1:]):
         if run.kind == "equal":
             continue
-        # An edit may move within the unchanged settings around it, but one must remain between two edits.
-        earliest_start = edits[-1].end + 1 if edits else 0
-        latest_end = run.old_end if next_run is None else next_run.old_end - 1
-        possible_shifts = range(earliest_start - run.old_start, latest_end - run.old_end + 1)
-
+        previous_edit = edits[-1] if edits else None
+        possible_shifts = _possible_shifts(run, previous_edit, next_run)
         shift = 0
         if run.kind == "insert":
             shift = _best_shift(new, run.new_start, run.new_end, possible_shifts)
@@ -194,6 +191,20 @@ def find_edits(old: FileText, new: FileText) -> list[SettingsEdit]:
             shift = _best_shift(old, run.old_start, run.old_end, possible_shifts)
         edits.append(_shifted_edit(old, new, run, shift))
     return edits
+
+
+def _possible_shifts(run: _Run, previous_edit: SettingsEdit | None, next_run: _Run | None) -> range:
+    """Return the distances by which a changed run may move within the unchanged settings around it.
+
+    One unchanged setting must remain between two edits.
+    """
+    earliest_start = 0
+    if previous_edit is not None:
+        earliest_start = previous_edit.end + 1
+    latest_end = run.old_end
+    if next_run is not None:
+        latest_end = next_run.old_end - 1
+    return range(earliest_start - run.old_start, latest_end - run.old_end + 1)
 
 
 def _shifted_edit(old: FileText, new: FileText, run: _Run, shift: int) -> SettingsEdit:
@@ -240,7 +251,8 @@ def show_edits(old: FileText, edits: Sequence[SettingsEdit]) -> Iterator[str]:
         if first > shown_until:
             yield "  ..."
         for line in old.settings[first : edit.start]:
-            yield "  ..." if line.has_secret or line.has_free_text else f"  {line.shown}"
+            is_private = line.has_secret or line.has_free_text
+            yield "  ..." if is_private else f"  {line.shown}"
         for line in old.settings[edit.start : edit.end]:
             yield f"- {line.shown}"
         for line in edit.added:
@@ -255,8 +267,10 @@ def edit_program(old: FileText, edits: Sequence[SettingsEdit]) -> list[str]:
     rules_after: list[str] = []
     for edit in edits:
         removes_settings = edit.end > edit.start
-        if removes_settings:
+        if removes_settings and edit.added:
             rules_before += _replacement(edit)
+        elif removes_settings:
+            rules_before.append(_deletion(edit))
         elif _keeps_gap_in_front(edit):
             rules_before += _insertion_after_gap(old, edit)
         else:
@@ -270,7 +284,10 @@ def _keeps_gap_in_front(insertion: SettingsEdit) -> bool:
     On Proxmox VE, such comments describe the preceding interface.
     """
     gap = _texts(insertion.old_span)
-    return bool(gap) and _texts(insertion.new_span[: len(gap)]) == gap
+    if not gap:
+        return False
+    first_new_lines = insertion.new_span[: len(gap)]
+    return _texts(first_new_lines) == gap
 
 
 def _insertion_after_gap(old: FileText, insertion: SettingsEdit) -> list[str]:
@@ -293,7 +310,8 @@ def _insertion_before_gap(insertion: SettingsEdit) -> list[str]:
 
 def print_rule(condition: str, lines: Sequence[FileLine], last_statement: str = "") -> list[str]:
     """Return the lines of an awk rule that prints some lines of a file."""
-    statements = [f"print {_awk_string(line.shown)}" for line in lines if line.shown is not None]
+    shown_texts = [line.shown for line in lines if line.shown is not None]
+    statements = [f"print {_awk_string(text)}" for text in shown_texts]
     if last_statement:
         statements.append(last_statement)
     if len(statements) <= 2:
@@ -302,23 +320,27 @@ def print_rule(condition: str, lines: Sequence[FileLine], last_statement: str = 
     return [f"{condition} {{", *body, "}"]
 
 
-def _replacement(edit: SettingsEdit) -> Iterator[str]:
-    """Yield the rules that delete the old settings of an edit, and print the new ones in their place."""
+def _replacement(edit: SettingsEdit) -> list[str]:
+    """Return the rules that delete the old settings of an edit, and print the new ones in their place."""
     first, last = edit.start + 1, edit.end  # awk numbers the settings from 1.
-    if edit.added:
-        positions = _setting_positions(edit.new_span)
-        new_lines = edit.new_span[positions[0] : positions[-1] + 1]
-        yield from print_rule(f"line == {first}", new_lines, last_statement="next")
-        if last > first:
-            yield f"{_range('line', first + 1, last)} {{ next }}"
-        return
+    positions = _setting_positions(edit.new_span)
+    without_outer_gaps = edit.new_span[positions[0] : positions[-1] + 1]
+    rules = print_rule(f"line == {first}", without_outer_gaps, last_statement="next")
+    if last > first:
+        rules.append(f"{_range('line', first + 1, last)} {{ next }}")
+    return rules
+
+
+def _deletion(edit: SettingsEdit) -> str:
+    """Return the rule for an edit that only deletes settings."""
+    first, last = edit.start + 1, edit.end  # awk numbers the settings from 1.
     # If the new file keeps only the gap before the deleted settings, the gaps after them go too.
     first_setting = _setting_positions(edit.old_span)[0]
     leading_gap = edit.old_span[:first_setting]
     removes_comments = bool(leading_gap) and _texts(edit.new_span) == _texts(leading_gap)
     # The variable n keeps its value on the blank lines and comments that follow a setting.
     variable = "n" if removes_comments else "line"
-    yield f"{_range(variable, first, last)} {{ next }}"
+    return f"{_range(variable, first, last)} {{ next }}"
 
 
 def _setting_positions(lines: Sequence[FileLine]) -> list[int]:
@@ -351,6 +373,7 @@ def _awk_string(text: str) -> str:
 
 
 def _parse(syntax: FileSyntax, text: str) -> Iterator[FileLine]:
+    """Yield the lines of a file, each with the text that may be shown in its place."""
     text = text.removeprefix("\ufeff").replace("\r\n", "\n")
     if text and not text.endswith("\n"):
         text += "\n"
@@ -370,12 +393,14 @@ def _classify(syntax: FileSyntax, text: str, filtered: str) -> FileLine:
     if not syntax.is_setting(text):
         # Within a secret value of several lines, the filter hides even the comment sign.
         is_shown = _is_harmless(text) and filtered.strip() != HIDDEN
-        return FileLine(text=text, shown=text if is_shown else None, is_setting=False, has_secret=False)
+        shown_comment = text if is_shown else None
+        return FileLine(text=text, shown=shown_comment, is_setting=False, has_secret=False)
     code = _without_comment(text)
     was_hidden_by_collector = HIDDEN in code
     is_hidden_by_filter = HIDDEN in _without_comment(filtered) or not filtered.strip()
     if was_hidden_by_collector or is_hidden_by_filter:
-        return FileLine(text=text, shown=filtered.strip("\n") or HIDDEN, is_setting=True, has_secret=True)
+        without_secret = filtered.strip("\n") or HIDDEN
+        return FileLine(text=text, shown=without_secret, is_setting=True, has_secret=True)
     comment = text[len(code) :]
     shown = text if _is_harmless(comment) else code.rstrip()
     return FileLine(text=text, shown=shown, is_setting=True, has_secret=False)
@@ -394,10 +419,12 @@ def _is_harmless(free_text: str) -> bool:
 def _drop_if_harmless(match: re.Match[str]) -> str:
     """Return a placeholder for a harmless comment or description, or else the matched text."""
     rule_comment, xml_description = match.groups()
-    return "-" if _is_harmless(rule_comment or xml_description) else match.group()
+    free_text = rule_comment or xml_description
+    return "-" if _is_harmless(free_text) else match.group()
 
 
 def _redact(path: str, text: str) -> str:
+    """Hide the secrets in a text, with the filter that suits the file at ``path``."""
     if _RULE_FILE.search(path):
         return redact_rules(text)
     has_own_filter = any(PurePosixPath(path).match(pattern) for pattern in FILE_FORMATS)
@@ -408,4 +435,5 @@ def _redact(path: str, text: str) -> str:
 
 
 def _is_ceph_excerpt(text: str) -> bool:
+    """Return whether a ceph.conf has only the lines that the collector keeps."""
     return redact_file("/etc/ceph/ceph.conf", text).split() == text.split()

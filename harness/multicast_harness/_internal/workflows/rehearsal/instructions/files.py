@@ -98,10 +98,12 @@ class FileChange:
         # The checksum covers only the text that may be shown, so the name reveals nothing about a secret.
         shown = [self.path]
         for version in self.versions:
-            shown += (line.shown or "" for line in version.settings)
-            shown.append("")
-        identifier = hashlib.sha256("\n".join(shown).encode(errors="replace")).hexdigest()[:8]
-        name = re.sub(r"[^A-Za-z0-9.-]", "_", posixpath.basename(self.path))[:100]
+            shown += [line.shown or "" for line in version.settings]
+            shown.append("")  # An empty line separates the two versions.
+        checksum = hashlib.sha256("\n".join(shown).encode(errors="replace"))
+        identifier = checksum.hexdigest()[:8]
+        file_name = posixpath.basename(self.path)
+        name = re.sub(r"[^A-Za-z0-9.-]", "_", file_name)[:100]
         return f"{BACKUP_FOLDER}/{name}-{identifier}"
 
     @property
@@ -210,7 +212,8 @@ def step_file(change: FileChange) -> StepFile:
     old, new = change.versions
     # The host's file may have secrets and comments that a complete copy would lack.
     has_private_text = any(line.has_free_text or line.has_secret for line in new.lines)
-    is_patch = bool(change.upload) or (change.old is not None and has_private_text)
+    edits_private_file = change.old is not None and has_private_text
+    is_patch = bool(change.upload) or edits_private_file
     if change.new is None:
         content = None
     elif is_patch:
@@ -244,6 +247,7 @@ def quote(word: str) -> str:
 
 
 def _shown_lines(version: FileText, hidden_comment: str = "") -> list[str]:
+    """Return the lines without secrets. A private comment is omitted, or replaced by ``hidden_comment``."""
     lines = []
     for line in version.lines:
         if line.shown is not None:
@@ -266,7 +270,7 @@ def _selection(change: FileChange) -> str:
 
 def _without_repeated_selection(lines: Iterable[str]) -> list[str]:
     """Drop each line that selects the file which is already selected."""
-    kept = []
+    remaining_lines = []
     current_selection = ""
     for line in lines:
         is_selection = line.startswith("file=") and f" backup={BACKUP_FOLDER}/" in line
@@ -274,8 +278,8 @@ def _without_repeated_selection(lines: Iterable[str]) -> list[str]:
             if line == current_selection:
                 continue
             current_selection = line
-        kept.append(line)
-    return kept
+        remaining_lines.append(line)
+    return remaining_lines
 
 
 def _upload_reader(change: FileChange) -> str:
@@ -370,13 +374,17 @@ def _rollback_lines(change: FileChange) -> list[str]:
     lines = [_selection(change)]
     if change.old is None:
         return [*lines, 'rm -f "$file"']
-    if change.new is None:
-        is_done, draft, target = 'test ! -e "$file"', _DRAFT, "$file"
-    else:  # The path may be a symbolic link, which must stay in place.
-        is_done, draft, target = _IS_INSTALLED, _DRAFT_OF_TARGET, "$target"
+    was_removed = change.new is None
+    is_done = 'test ! -e "$file"' if was_removed else _IS_INSTALLED
     if change.path.startswith(_CLUSTER_FILE_SYSTEM):
-        return [*lines, f"if {is_done}; then {_replace_shared(change, 'old')}; fi"]
-    return [*lines, draft, f'if {is_done}; then cp -a $backup/old "$draft"; mv "$draft" "{target}"; fi']
+        restore = _replace_shared(change, "old")
+    elif was_removed:
+        lines.append(_DRAFT)
+        restore = 'cp -a $backup/old "$draft"; mv "$draft" "$file"'
+    else:  # The path may be a symbolic link, which must stay in place.
+        lines.append(_DRAFT_OF_TARGET)
+        restore = 'cp -a $backup/old "$draft"; mv "$draft" "$target"'
+    return [*lines, f"if {is_done}; then {restore}; fi"]
 
 
 def _replace_shared(change: FileChange, version: str) -> str:

@@ -56,7 +56,8 @@ def firewall_instructions(transition: StepTransition) -> Instructions:
     """Return the instructions for a step that only changes firewalls."""
     instructions = Instructions()
     before, after = transition.before, transition.after
-    for name in dict.fromkeys(operation.device for operation in transition.step.operations):
+    devices = [operation.device for operation in transition.step.operations]
+    for name in dict.fromkeys(devices):
         if name:
             part = _node_instructions(name, before.firewalls.get(name), after.firewalls.get(name))
         else:  # An operation without a device changes cluster.fw, which any quorate node can write.
@@ -66,6 +67,7 @@ def firewall_instructions(transition: StepTransition) -> Instructions:
 
 
 def _node_instructions(node: str, old: FirewallFiles | None, new: FirewallFiles | None) -> Instructions:
+    """Return the instructions for the changed firewall files of a node, grouped by their tools."""
     old_files = old.originals if old else ()
     new_files = new.originals if new else ()
     changes = list(changed_files(old_files, new_files))
@@ -92,6 +94,7 @@ def _node_instructions(node: str, old: FirewallFiles | None, new: FirewallFiles 
 
 
 def _without_file_changes(node: str, obstacles: tuple[str, ...]) -> Instructions:
+    """Return the manual instruction for a node whose firewall files stay the same."""
     if obstacles:
         action = f"Change the firewall of {node} by hand."
     else:
@@ -160,6 +163,7 @@ def _proxmox_instructions(node: str, changes: Sequence[FileChange]) -> Instructi
 
 
 def _firewalld_instructions(node: str, changes: Sequence[FileChange]) -> Instructions:
+    """Return the instructions that install files of firewalld, reload it, and check its loaded settings."""
     listings = []
     queries: list[str] = []
     for change in changes:
@@ -195,7 +199,8 @@ def _firewalld_listing(folder: str, name: str) -> str:
 def _zone_queries(change: FileChange, zone: str) -> Iterator[str]:
     """Yield a check for each entry that a zone gains or loses."""
     old, new = _zone_entries(change.old), _zone_entries(change.new)
-    for entry in sorted(old ^ new):
+    gained_or_lost = old ^ new
+    for entry in sorted(gained_or_lost):
         answer = "yes" if entry in new else "no"
         yield shows(answer, f"firewall-cmd --zone={quote(zone)} --query-{entry}")
 
@@ -259,6 +264,7 @@ def _tool_loading(
 
 
 def _flushes(file: HostFile) -> bool:
+    """Return whether a file deletes the whole rule set of nftables."""
     return any(map(FLUSH_RULESET.fullmatch, file.settings))
 
 
@@ -273,22 +279,26 @@ def _files_to_load(files: Sequence[HostFile], others: Sequence[HostFile], paths:
     selected = []
     for file in files:
         shares_table = any(table.key in replaced_tables for table in file.tables)
-        if file.path in paths or shares_table or (is_flushed and file.tables):
+        loses_rules = shares_table or (is_flushed and bool(file.tables))
+        if file.path in paths or loses_rules:
             selected.append(file)
     # A file that flushes the rule set must come first, or it would delete the rules of the others.
     return sorted(selected, key=lambda file: not _flushes(file))
 
 
 def _of_tool(files: Sequence[HostFile], tool: str) -> list[HostFile]:
+    """Return the files that a tool loads. A file for nftables may have only a flush, and no table."""
     selected = []
     for file in files:
-        tools = {table.tool for table in file.tables}
-        if tool in tools or (tool == "nft" and _flushes(file)):
+        has_table_of_tool = any(table.tool == tool for table in file.tables)
+        is_nft_flush = tool == "nft" and _flushes(file)
+        if has_table_of_tool or is_nft_flush:
             selected.append(file)
     return selected
 
 
 def _tables(files: Sequence[HostFile]) -> dict[tuple[str, str], Table]:
+    """Return the tables of some files by their family and name."""
     tables = {}
     for file in files:
         for table in file.tables:
@@ -310,14 +320,15 @@ def _load_commands(
     """Return the commands that replace the rules of some files, or that test their ``staged`` copies."""
     paths = [quote(staged.get(file.path, file.path)) for file in new]
     if tool == "nft":
-        return _nft_commands(old, new, paths, loader="nft -c -f" if staged else "nft -f")
+        loader = "nft -c -f" if staged else "nft -f"
+        return _nft_commands(old, new, paths, loader)
     program = _program(tool, [*old, *new])
     if staged:
         return [f"{program}-restore --test < {path}" for path in paths]
     commands = [f"{program}-restore < {path}" for path in paths]
     new_tables = _tables(new)
     for key, table in _tables(old).items():
-        _, name = key
+        _family, name = key
         commands += _cleanup_commands(f"{program} -t {quote(name)}", table, new_tables.get(key))
     return commands
 
@@ -326,7 +337,8 @@ def _cleanup_commands(command: str, old: Table, new: Table | None) -> Iterator[s
     """Yield the commands that remove the policies and tables which iptables-restore leaves in place."""
     # The policies come first, because a chain that drops by default would drop everything once flushed.
     for name, chain in old.chains.items():
-        if not chain.hook or chain.accepts:
+        drops_by_default = bool(chain.hook) and not chain.accepts
+        if not drops_by_default:
             continue
         has_new_policy = new is not None and new.matching(f"^(?::|-P ){name} ")
         if not has_new_policy:
@@ -340,7 +352,7 @@ def _nft_commands(
     old: Sequence[HostFile], new: Sequence[HostFile], paths: Sequence[str], loader: str
 ) -> list[str]:
     """Return one transaction that deletes the tables of both versions, because nft appends to a chain."""
-    if len(new) == 1 and _flushes(new[0]):
+    if len(new) == 1 and _flushes(new[0]):  # The file deletes the old tables itself.
         return [f"{loader} {paths[0]}"]
     parts = []
     for family, name in _tables([*old, *new]):
@@ -382,7 +394,8 @@ def _rule_queries(tool: str, old: Sequence[HostFile], new: Sequence[HostFile]) -
         return []
     old_rules = set(_appended_rules(old))
     program = _program(tool, new)
-    return [f"{program} {rule}" for rule in _appended_rules(new) if rule not in old_rules]
+    added_rules = [rule for rule in _appended_rules(new) if rule not in old_rules]
+    return [f"{program} {rule}" for rule in added_rules]
 
 
 def _appended_rules(files: Sequence[HostFile]) -> list[str]:

@@ -91,22 +91,27 @@ def route_words(route: HostRoute) -> str:
 
 
 def _link_checks(change: NetworkChange, old: ActiveInterface, new: ActiveInterface) -> Iterator[str]:
+    """Yield the checks that a new interface exists, and the checks for a changed MTU or master."""
     command = f"ip -d link show dev {quote(new.name)}"
-    if new.kind == "vlan" and old.kind != new.kind:
+    has_new_kind = old.kind != new.kind
+    has_address_or_master = bool(new.addresses or new.master)
+    if has_new_kind and new.kind == "vlan":
         yield shows(f"{new.name}@{new.parent}:", command)
         yield shows(f"id {new.vlan}", command)
-    elif new.is_virtual and old.kind != new.kind:
+    elif has_new_kind and new.is_virtual:
         yield shows(new.kind, command)
-    elif new.name not in change.old and not (new.addresses or new.master):
+    elif new.name not in change.old and not has_address_or_master:
         # No other check would show that this new card is up.
         yield shows("mtu", f"ip link show dev {quote(new.name)} up")
+
     if has_new_mtu(old, new):
         yield shows(f"mtu {new.mtu}", command)
-    if new.master != old.master:
-        if new.master and not change.has_ovs_master(new):
-            yield shows(f"master {new.master}", command)
-        elif not new.master:
-            yield lacks("master", command)
+    if new.master == old.master:
+        return
+    if not new.master:
+        yield lacks("master", command)
+    elif not change.has_ovs_master(new):
+        yield shows(f"master {new.master}", command)
 
 
 def _option_checks(change: NetworkChange, interface: ActiveInterface) -> Iterator[str]:
@@ -129,9 +134,9 @@ def _address_checks(old: ActiveInterface, new: ActiveInterface) -> Iterator[str]
         if route not in old.routes:
             yield shows(route_words(route), _route_listing(route))
     # The checks do not see the metric, so a route that changes only its metric does not count as lost.
-    kept = {(route.destination, route.gateway) for route in new.routes}
+    remaining_routes = {(route.destination, route.gateway) for route in new.routes}
     for route in old.routes:
-        if (route.destination, route.gateway) not in kept:
+        if (route.destination, route.gateway) not in remaining_routes:
             yield lacks(route_words(route), _route_listing(route))
 
 
@@ -141,15 +146,13 @@ def _route_listing(route: HostRoute) -> str:
 
 def _vlan_checks(change: NetworkChange, name: str) -> Iterator[str]:
     """Yield checks for the first VLAN of each range that a port of a Linux bridge gains or loses."""
-    bounds = change.before.tracer.vlan_bounds() | change.after.tracer.vlan_bounds()
-    samples = sorted(vlan for vlan in bounds if 1 <= vlan <= MAX_VLAN_ID)
+    samples = _first_vlans_of_ranges(change)
     new_words = _port_vlans(change.after, name, samples)
     if new_words is None or change.has_ovs_master(change.new[name]):
         return
     old_words = _port_vlans(change.before, name, samples) or {}
-    changed_vlans = [
-        vlan for vlan in sorted({*old_words, *new_words}) if old_words.get(vlan) != new_words.get(vlan)
-    ]
+    all_vlans = sorted({*old_words, *new_words})
+    changed_vlans = [vlan for vlan in all_vlans if old_words.get(vlan) != new_words.get(vlan)]
     for vlan in changed_vlans[:_MAX_VLAN_CHECKS]:
         command = f"bridge vlan show dev {quote(name)} vid {vlan}"
         if vlan not in new_words:
@@ -157,14 +160,24 @@ def _vlan_checks(change: NetworkChange, name: str) -> Iterator[str]:
             continue
         yield shows(new_words[vlan], command)
         # The number alone would also match if the VLAN were still untagged.
-        if old_words.get(vlan, "").endswith("PVID"):
+        was_untagged = old_words.get(vlan, "").endswith("PVID")
+        if was_untagged:
             yield lacks("PVID", command)
+
+
+def _first_vlans_of_ranges(change: NetworkChange) -> list[int]:
+    """Return the VLANs at which a range begins in either version of a host, in ascending order."""
+    bounds = change.before.tracer.vlan_bounds() | change.after.tracer.vlan_bounds()
+    valid_bounds = [vlan for vlan in bounds if 1 <= vlan <= MAX_VLAN_ID]
+    return sorted(valid_bounds)
 
 
 def _port_vlans(host: Host, name: str, samples: list[int]) -> dict[int, str] | None:
     """Return the words that ``bridge vlan`` prints for each VLAN, or None if the port does not filter."""
     interface = host.tracer.interfaces.get(name)
-    bridge = host.device.bridges.get(interface.master) if interface else None
+    if interface is None:
+        return None
+    bridge = host.device.bridges.get(interface.master)
     if bridge is None or not bridge.vlan_aware:
         return None
     untagged, tagged = host.tracer.bridge_vlans(bridge.name, name, samples)
@@ -191,11 +204,13 @@ def _ovs_column_checks(old: ActiveInterface, new: ActiveInterface) -> Iterator[s
         old_words = _column_words(column, old.columns.get((table, column), ""))
         new_words = _column_words(column, new.columns.get((table, column), ""))
         command = f"ovs-vsctl --if-exists get {table} {quote(new.name)} {column}"
-        for word in sorted(new_words - old_words)[:_MAX_VLAN_CHECKS]:
+        gained_words = sorted(new_words - old_words)
+        lost_words = sorted(old_words - new_words)
+        for word in gained_words[:_MAX_VLAN_CHECKS]:
             yield shows(word, command)
         # A new single value proves that the old value is gone, but a list or an empty column does not.
         if column == "trunks" or not new_words:
-            for word in sorted(old_words - new_words)[:_MAX_VLAN_CHECKS]:
+            for word in lost_words[:_MAX_VLAN_CHECKS]:
                 yield lacks(word, command)
 
 

@@ -43,7 +43,8 @@ _PRIVATE_FILE = re.compile(r"/system-connections/|/netplan/")
 def network_instructions(transition: StepTransition) -> Instructions:
     """Return the instructions for a step that only changes the networks of hosts."""
     instructions = Instructions()
-    for name in dict.fromkeys(operation.device for operation in transition.step.operations):
+    devices = [operation.device for operation in transition.step.operations]
+    for name in dict.fromkeys(devices):
         old, new = transition.before.hosts.get(name), transition.after.hosts[name]
         if old is None:
             instructions = instructions.then(_new_host(new))
@@ -120,7 +121,8 @@ def _file_changes(old: Host, new: Host) -> tuple[list[FileChange], list[str]]:
     for change in changed_files(old.files, new.files):
         if usual_tool(change.path):
             is_private = _PRIVATE_FILE.search(change.path)
-            changes.append(replace(change, mode=PRIVATE_MODE) if is_private else change)
+            mode = PRIVATE_MODE if is_private else change.mode
+            changes.append(replace(change, mode=mode))
         elif change.path != HOSTS_FILE:
             obstacles.append(
                 f"{change.path} of {new.name} changes, but the runbook cannot activate this file"
@@ -134,12 +136,15 @@ def _changed_file_without_path(old: Host, new: Host) -> str:
     """Return the name of a file whose path on the host is unknown, if such files differ between versions."""
     old_files = [file for file in old.files if not file.path]
     new_files = [file for file in new.files if not file.path]
-    if [file.settings for file in old_files] == [file.settings for file in new_files]:
+    old_settings = [file.settings for file in old_files]
+    new_settings = [file.settings for file in new_files]
+    if old_settings == new_settings:
         return ""
     return new_files[0].name if new_files else old_files[0].name
 
 
 def _loading(tool: NetworkTool, restarts: Restarts) -> Loading:
+    """Return the commands with which a tool activates a change, guarded against detaching guests."""
     commands = activation.activate(tool, restarts)
     guards = list(activation.guest_guards(restarts.change))
     notes = ("The commands stop if a bridge that they remove still has guests.",) if guards else ()
@@ -155,8 +160,10 @@ def _loading(tool: NetworkTool, restarts: Restarts) -> Loading:
 
 def _is_tested(change: NetworkChange) -> bool:
     """Return false for a host with ifcfg files or Open vSwitch, which the runbook benchmark lacks."""
-    has_ifcfg = any("/ifcfg-" in file.path for file in (*change.before.files, *change.after.files))
-    has_ovs = any(interface.is_ovs for interface in (*change.old.values(), *change.new.values()))
+    all_files = (*change.before.files, *change.after.files)
+    all_interfaces = (*change.old.values(), *change.new.values())
+    has_ifcfg = any("/ifcfg-" in file.path for file in all_files)
+    has_ovs = any(interface.is_ovs for interface in all_interfaces)
     return not (has_ifcfg or has_ovs)
 
 

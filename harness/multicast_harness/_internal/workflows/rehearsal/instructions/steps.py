@@ -57,11 +57,13 @@ def step_instructions(transition: StepTransition) -> Instructions:
 
     before, after = transition.before, transition.after
     partial_states = list(_partial_states(transition))
+    commands_with_notes = with_console_notes(commands, before, later=[*partial_states, after])
+    undo_with_notes = with_console_notes(undo, after, later=[*partial_states, before])
     return replace(
         instructions,
-        commands=_as_pasted(with_console_notes(commands, before, [*partial_states, after])),
+        commands=_as_pasted(commands_with_notes),
         checks=_as_pasted(_joined_checks(checks)),
-        undo=_as_pasted(with_console_notes(undo, after, [*partial_states, before])),
+        undo=_as_pasted(undo_with_notes),
     )
 
 
@@ -78,7 +80,9 @@ def _recovery_wait(transition: StepTransition) -> list[CommandBlock]:
 
 def _split_by_writer(transition: StepTransition) -> Iterator[tuple[_Writer, StepTransition]]:
     """Yield each run of operations that has the same writer, as a step of its own."""
-    runs = [(write, tuple(run)) for write, run in groupby(transition.step.operations, _writer)]
+    runs = []
+    for write, run in groupby(transition.step.operations, _writer):
+        runs.append((write, tuple(run)))
     if len(runs) == 1:
         write, _ = runs[0]
         yield write, transition
@@ -164,15 +168,16 @@ def _are_for_same_shells(first: CommandBlock, second: CommandBlock) -> bool:
 
 
 def _without_repeated_functions(lines: Sequence[str]) -> tuple[str, ...]:
-    kept = []
+    """Drop each definition of a shell function that repeats the definition which is already in effect."""
+    remaining_lines = []
     definitions: dict[str, str] = {}
     for line in lines:
         if match := _FUNCTION.fullmatch(line):
             if definitions.get(match["name"]) == line:
                 continue
             definitions[match["name"]] = line
-        kept.append(line)
-    return tuple(kept)
+        remaining_lines.append(line)
+    return tuple(remaining_lines)
 
 
 def _as_pasted(blocks: Sequence[CommandBlock]) -> tuple[CommandBlock, ...]:

@@ -61,6 +61,7 @@ def save_commands(transitions: Sequence[StepTransition]) -> tuple[CommandBlock, 
 
 
 def _save(name: str, switch: Switch) -> Iterator[CommandBlock]:
+    """Yield the block that saves a configuration, unless the platform saves each change at once."""
     is_tested = supports(switch)
     platform = data.platform_for_profile(switch.configuration.platform.profile)
     if platform is not None and platform.save:
@@ -116,6 +117,7 @@ def _save_and_restart(name: str, switch: Switch) -> Iterator[CommandBlock]:
 
 
 def _warnings(chosen: ChosenCommands, state: SiteState) -> Iterator[str]:
+    """Yield the warnings about the needs and links that some commands interrupt."""
     if chosen.interruption.harm is not None:
         yield f"These commands are not safe in this state: {chosen.interruption.harm}."
     elif chosen.interruption.needs:
@@ -138,7 +140,8 @@ def _checks(name: str, old: Switch | None, new: Switch | None) -> Iterator[Comma
     change = write_change(old, new)
     # If commands are withheld for some ports, the lines that result from them are not known either.
     is_partial_step = bool(old.parts or new.parts)
-    are_lines_known = supports(old, new) and not (change.withheld and is_partial_step)
+    is_partly_withheld = is_partial_step and bool(change.withheld)
+    are_lines_known = supports(old, new) and not is_partly_withheld
     checks = list_checks(old, new) if are_lines_known else []
     for check in checks:
         yield CommandBlock(
@@ -164,10 +167,16 @@ def _check_notes(check: Check, platform: str) -> Iterator[str]:
         yield _ACCESS_LIST_NOTE
     if "section ^vlan." in check.command and platform == "arista-eos":
         yield _VLAN_BLOCK_NOTE
-    # A comma marks a list. Only the lines of RouterOS begin with a slash, and their lists name interfaces.
-    expected_lists = [line for line in check.expected if "," in line]
-    unexpected_lists = [line for line in check.unexpected if "," in line]
-    if any(" vlan " in line and not line.startswith("/") for line in expected_lists):
+    if any(_lists_vlans(line) for line in check.expected):
         yield _VLAN_LIST_NOTE
-    if any(line.startswith("/") for line in expected_lists + unexpected_lists):
+    if any(_lists_interfaces(line) for line in (*check.expected, *check.unexpected)):
         yield "The switch may list the interfaces in another order."
+
+
+def _lists_interfaces(line: str) -> bool:
+    # A comma marks a list. Only the lines of RouterOS begin with a slash, and their lists name interfaces.
+    return "," in line and line.startswith("/")
+
+
+def _lists_vlans(line: str) -> bool:
+    return "," in line and " vlan " in line and not _lists_interfaces(line)

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from functools import lru_cache
 
-from multicast_harness._internal.workflows.change_check.needs.assessment import Assessment
+from multicast_harness._internal.workflows.change_check.needs.assessment import Assessment, NeedResult
 from multicast_harness._internal.workflows.change_check.needs.state import SiteState
 
 
@@ -15,3 +16,13 @@ def assessment_of(state: SiteState) -> Assessment:
     States are compared by identity. For a state that only one function uses, create an ``Assessment``.
     """
     return Assessment(state)
+
+
+def is_link_need(name: str) -> bool:
+    """Return whether the name of a need stands for a corosync link, as "link0" does."""
+    return name.startswith("link")
+
+
+def link_needs(needs: Mapping[str, NeedResult]) -> list[NeedResult]:
+    """Return the results for the corosync links among the results for all needs."""
+    return [need for name, need in needs.items() if is_link_need(name)]

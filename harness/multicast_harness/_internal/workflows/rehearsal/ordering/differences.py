@@ -33,18 +33,23 @@ def network_differs(state: SiteState, goal: SiteState, name: str) -> bool:
 def _host_differs(old: Host, new: Host) -> bool:
     if old is new:
         return False
-    if (old.addresses, old.down, old.named_address) != (new.addresses, new.down, new.named_address):
+    if old.addresses != new.addresses or old.down != new.down or old.named_address != new.named_address:
         return True
     if files_differ(old.files, new.files):
         return True
-    if old.configuration is None or new.configuration is None or old.configuration is new.configuration:
+    if old.configuration is None or new.configuration is None:
+        return False
+    if old.configuration is new.configuration:
         return False
     return bool(changed_settings(old.configuration, new.configuration))
 
 
 def cables_differ(state: SiteState, goal: SiteState, name: str) -> bool:
     """Return whether a card of a host is connected to another port in ``goal``."""
-    return any(card.host == name and cable != state.cables[card] for card, cable in goal.cables.items())
+    for card, goal_cable in goal.cables.items():
+        if card.host == name and goal_cable != state.cables[card]:
+            return True
+    return False
 
 
 def firewall_differs(state: SiteState, goal: SiteState, name: str) -> bool:
@@ -78,8 +83,9 @@ def ports_for(state: SiteState, goal: SiteState, switch: str, host: str) -> froz
     if current is None or target is None:
         return frozenset()
     host_ports = _connected_ports(state, goal, switch, host)
+    changed_host_ports = host_ports.intersection(changed_ports(current, target))
     ports: set[str] = set()
-    for name in host_ports.intersection(changed_ports(current, target)):
+    for name in changed_host_ports:
         # A port that only inherits a global setting, such as the MTU, changes with the rest of the switch.
         if _lines_of(current, target, name):
             ports |= _with_lags(current, target, name)
@@ -88,7 +94,8 @@ def ports_for(state: SiteState, goal: SiteState, switch: str, host: str) -> froz
     for name in ports:
         carried_vlans.update(member_vlans(target.group(name)))
     vlans_to_create = _new_vlans(current, target) & carried_vlans
-    return frozenset(ports | {vlan_subject(vlan) for vlan in vlans_to_create})
+    vlan_subjects = {vlan_subject(vlan) for vlan in vlans_to_create}
+    return frozenset(ports | vlan_subjects)
 
 
 def additions(state: SiteState, goal: SiteState, switch: str) -> frozenset[str]:
@@ -98,12 +105,13 @@ def additions(state: SiteState, goal: SiteState, switch: str) -> frozenset[str]:
         return frozenset()
     new_vlans = _new_vlans(current, target)
     subjects = {vlan_subject(vlan) for vlan in new_vlans}
-    host_ports = _connected_ports(state, goal, switch, host="")
+    host_ports = _connected_ports(state, goal, switch, host=None)
     changed = set(changed_ports(current, target))
     for name in changed:
         # A LAG changes together with its members, so none of them may lose anything.
         group = _with_lags(current, target, name)
-        if not all(_only_gains(current.port(port), target.port(port)) for port in group & changed):
+        changed_in_group = group & changed
+        if not all(_only_gains(current.port(port), target.port(port)) for port in changed_in_group):
             continue
         if _only_inherits(current, target, name, new_vlans):
             continue
@@ -128,7 +136,11 @@ def _has_separate_step(current: Switch, target: Switch, name: str) -> bool:
     if current.port(name).is_down:
         return True
     group = _with_lags(current, target, name)
-    return any(line.subjects <= group for line in _lines_of(current, target, name))
+    for line in _lines_of(current, target, name):
+        concerns_no_other_port = line.subjects <= group
+        if concerns_no_other_port:
+            return True
+    return False
 
 
 def _with_lags(current: Switch, target: Switch, name: str) -> set[str]:
@@ -164,14 +176,14 @@ def _only_gains(old: Port, new: Port) -> bool:
     return keeps_lag and keeps_filters and keeps_vlans and keeps_mtu
 
 
-def _connected_ports(state: SiteState, goal: SiteState, switch: str, host: str) -> set[str]:
+def _connected_ports(state: SiteState, goal: SiteState, switch: str, host: str | None) -> set[str]:
     """Return the ports of a switch that lead to a host in either state, with all members of their LAGs.
 
-    If ``host`` is empty, the ports of all hosts are returned.
+    If ``host`` is None, the ports of all hosts are returned.
     """
     names: set[str] = set()
     for card, cable in (*state.cables.items(), *goal.cables.items()):
-        if host and card.host != host:
+        if host is not None and card.host != host:
             continue
         if cable.switch == switch and cable.port:
             names |= _with_lags(state.switches[switch], goal.switches[switch], cable.port)

@@ -150,9 +150,11 @@ def interface_settings(host: Host, name: str) -> Settings:
 
 def ovs_port_columns(host: Host, bridge: Bridge, name: str) -> dict[str, str]:
     """Return the columns of a port of Open vSwitch, without those of the spanning tree."""
-    columns = translate(bridge.port_options.get(name, {}), OVS_PORT)
-    if stored := host.device.lags.get(name) or host.device.ports.get(name):
-        columns |= _vlan_columns(stored)
+    port_options = bridge.port_options.get(name, {})
+    columns = translate(port_options, OVS_PORT)
+    bond_or_port = host.device.lags.get(name) or host.device.ports.get(name)
+    if bond_or_port is not None:
+        columns |= _vlan_columns(bond_or_port)
     if host.tracer.interfaces[name].is_ovs_bond:
         columns |= _bond_columns(host.device.lags[name])
     return columns

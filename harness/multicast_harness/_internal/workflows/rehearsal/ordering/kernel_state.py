@@ -94,7 +94,9 @@ class NetworkChange:
         names = set()
         for name, new in self.new.items():
             old = self.old.get(name)
-            if old is not None and old.is_virtual and _fixed_attributes(old) != _fixed_attributes(new):
+            if old is None or not old.is_virtual:
+                continue
+            if _fixed_attributes(old) != _fixed_attributes(new):
                 names.add(name)
         return self.with_upper_vlans(names)
 
@@ -105,7 +107,7 @@ class NetworkChange:
         for name in self.old.keys() & self.new.keys():
             if self.new[name].kind != "bond":
                 continue
-            if not BOND_RESTART_OPTIONS.isdisjoint(self.changed_options(name)):
+            if any(option in BOND_RESTART_OPTIONS for option in self.changed_options(name)):
                 names.add(name)
         return names
 
@@ -116,7 +118,8 @@ class NetworkChange:
         names = set()
         for name in self.old.keys() & self.new.keys():
             old, new = self.old[name], self.new[name]
-            if name in with_unknown_lines or old.other != new.other or old.columns != new.columns:
+            has_change_without_command = old.other != new.other or old.columns != new.columns
+            if name in with_unknown_lines or has_change_without_command:
                 names.add(name)
         return names
 
@@ -133,8 +136,10 @@ class NetworkChange:
                 continue
             if setting.subjects:
                 names.add(setting.subjects[0])
-            else:
-                names.update(_stanza_of(host, setting.line))
+                continue
+            interface = _stanza_of(host, setting.line)
+            if interface is not None:
+                names.add(interface)
         return names
 
     def with_upper_vlans(self, names: set[str]) -> set[str]:
@@ -159,8 +164,9 @@ class NetworkChange:
     def changed_port_options(self, name: str) -> dict[str, str]:
         """Return the new value of each changed option that an interface has as a bridge port."""
         old, new = self.previous(name), self.new[name]
-        earlier = old.port_options if old.master == new.master else {}
-        return _changed(earlier, new.port_options, DEFAULTS[BRIDGE_PORT])
+        # A port that joins another bridge starts with the default options.
+        old_options = old.port_options if old.master == new.master else {}
+        return _changed(old_options, new.port_options, DEFAULTS[BRIDGE_PORT])
 
     def is_changed(self, name: str) -> bool:
         """Return whether any setting of an interface changes."""
@@ -168,8 +174,9 @@ class NetworkChange:
 
     def is_live_bridge(self, name: str) -> bool:
         """Return whether a bridge has changed options, all of which ``ip`` can set."""
-        is_bridge = self.new[name].kind == "bridge"
-        return is_bridge and bool(self.changed_options(name)) and name not in self.opaque
+        if self.new[name].kind != "bridge" or not self.changed_options(name):
+            return False
+        return name not in self.opaque
 
     def is_bond_member(self, interface: ActiveInterface) -> bool:
         """Return whether the master of an interface is a bond after the change."""
@@ -189,15 +196,19 @@ def _fixed_attributes(interface: ActiveInterface) -> tuple[object, ...]:
     return interface.kind, interface.is_ovs, interface.parent, interface.vlan
 
 
-def _stanza_of(host: Host, line: Line) -> tuple[str, ...]:
-    """Return the interface whose stanza contains a line. The parser gives an unknown hook no subject."""
+def _stanza_of(host: Host, line: Line) -> str | None:
+    """Return the interface whose stanza contains a line, or None if no stanza does.
+
+    The parser gives an unknown hook no subject.
+    """
     assert host.configuration is not None
     ledger = host.configuration.ledger
     for earlier in reversed(ledger.lines):
         begins_stanza = earlier.text.split()[:1] == ["iface"]
         if begins_stanza and earlier.number < line.number:
-            return ledger.subjects(earlier)[:1]
-    return ()
+            interfaces = ledger.subjects(earlier)
+            return interfaces[0] if interfaces else None
+    return None
 
 
 def has_new_mtu(old: ActiveInterface, new: ActiveInterface) -> bool:
@@ -221,10 +232,6 @@ def _changed(old: Mapping[str, str], new: Mapping[str, str], defaults: Mapping[s
 
 def active_interfaces(host: Host) -> dict[str, ActiveInterface]:
     """Return the interfaces that a host brings up. Each follows the interfaces below it."""
-    started = set(host.tracer.interfaces)
-    # ifupdown starts only the stanzas that are marked to start, but an address shows that an interface is up.
-    if host.configuration is not None and "ifupdown" in host.configuration.platform.name:
-        started = started_interfaces(host) | {address.interface for address in host.addresses}
     ordered: dict[str, ActiveInterface] = {}
     skipped = {"lo", *host.down}
     visited: set[str] = set()
@@ -237,10 +244,21 @@ def active_interfaces(host: Host) -> dict[str, ActiveInterface]:
             add_with_lower_interfaces(lower.name)
         ordered[name] = _interface(host, name)
 
+    started = _started_at_boot(host)
     for name in host.tracer.interfaces:
         if name in started:
             add_with_lower_interfaces(name)
     return ordered
+
+
+def _started_at_boot(host: Host) -> set[str]:
+    """Return the interfaces that the network tool of a host starts by itself."""
+    uses_ifupdown = host.configuration is not None and "ifupdown" in host.configuration.platform.name
+    if not uses_ifupdown:
+        return set(host.tracer.interfaces)
+    # ifupdown starts only the stanzas that are marked to start, but an address shows that an interface is up.
+    with_address = {address.interface for address in host.addresses}
+    return started_interfaces(host) | with_address
 
 
 def started_interfaces(host: Host, start_class: str = "") -> set[str]:
@@ -257,16 +275,20 @@ def started_interfaces(host: Host, start_class: str = "") -> set[str]:
 
 
 def _interface(host: Host, name: str) -> ActiveInterface:
+    """Return the state in which the configuration of a host leaves one interface."""
     stored, device = host.tracer.interfaces[name], host.device
     settings = interface_settings(host, name)
+    addresses = [address for address in host.addresses if address.interface == name]
+    routes = [route for route in host.routes if route.interface == name]
+    active_master = "" if stored.master in host.down else stored.master
     interface = ActiveInterface(
         name=name,
         kind=stored.kind,
-        master="" if stored.master in host.down else stored.master,
+        master=active_master,
         mtu=host.tracer.mtu(name),
         has_own_mtu=stored.mtu is not None,
-        addresses=tuple(str(address.value) for address in host.addresses if address.interface == name),
-        routes=tuple(route for route in host.routes if route.interface == name),
+        addresses=tuple(str(address.value) for address in addresses),
+        routes=tuple(routes),
         other=_settings_without_command(host, name, settings),
         is_ovs=stored.is_ovs_bond or stored.kind == OVS_INTERNAL,
         is_declared=stored.addresses is not None,
@@ -285,8 +307,10 @@ def _interface(host: Host, name: str) -> ActiveInterface:
 def _settings_without_command(host: Host, name: str, settings: Settings) -> dict[str, object]:
     """Return the settings of an interface for which a runbook has no ``ip`` command."""
     device = host.device
-    other: dict[str, object] = {key: settings[key] for key in settings.keys() - _REPRESENTED}
-    if "dhcp" in (host.tracer.interfaces[name].addresses or ()):
+    keys_without_field = settings.keys() - _REPRESENTED
+    other: dict[str, object] = {key: settings[key] for key in keys_without_field}
+    declared_addresses = host.tracer.interfaces[name].addresses
+    if declared_addresses and "dhcp" in declared_addresses:
         other["dhcp"] = True
     if name in device.tunnels:
         other["tunnel"] = device.tunnels[name]
@@ -306,8 +330,10 @@ def _as_bridge_port(interface: ActiveInterface, host: Host, bridge: Bridge) -> A
 
 
 def _as_bridge(interface: ActiveInterface, bridge: Bridge, settings: Settings) -> ActiveInterface:
+    """Add the database columns of an Open vSwitch bridge, or the options of a Linux bridge."""
     if bridge.kind == OVS:
-        values = translate({**settings, "snooping": bool(bridge.snooping.is_on)}, host_options.OVS_BRIDGE)
+        with_snooping = {**settings, "snooping": bool(bridge.snooping.is_on)}
+        values = translate(with_snooping, host_options.OVS_BRIDGE)
         columns = {("Bridge", key): value for key, value in values.items()}
         return replace(interface, is_ovs=True, columns=columns)
     return replace(interface, options=host_options.bridge_options(bridge))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.net.wire.membership import Address
@@ -20,6 +20,7 @@ from multicast_harness._internal.workflows.change_check.needs.state import (
 )
 from multicast_harness._internal.workflows.rehearsal.ordering import differences, proxmox
 from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of
+from multicast_harness._internal.workflows.rehearsal.ordering.config_versions import is_newer
 from multicast_harness._internal.workflows.rehearsal.ordering.safety import predict_harm
 from multicast_harness._internal.workflows.rehearsal.ordering.search import (
     Goal,
@@ -82,8 +83,9 @@ def with_temporary_link(parser: StepParser, start: SiteState, goal: Goal) -> Ite
         return
     for subnet, addresses in _spare_networks(start, goal):
         label = f"with a temporary link {link_number} in {subnet}"
-        old_with_link = with_link(old, link_number, [addresses[node] for node in cluster_nodes(old)])
-        new_with_link = with_link(new, link_number, [addresses[node] for node in cluster_nodes(new)])
+        old_with_link = _with_link_on(old, link_number, addresses)
+        new_with_link = _with_link_on(new, link_number, addresses)
+        # The link is added, then carries the cluster during the real change, and is finally removed.
         goals = (
             Goal(state=start, config=old_with_link, label=f"(old, {label})"),
             replace(goal, config=with_version(new_with_link, old.version), label=f"(new, {label})"),
@@ -94,16 +96,27 @@ def with_temporary_link(parser: StepParser, start: SiteState, goal: Goal) -> Ite
             yield RolloutProcedure(title=f"a temporary corosync link in {subnet}", transitions=transitions)
 
 
+def _with_link_on(config: ClusterConfig, link_number: int, addresses: Mapping[str, str]) -> ClusterConfig:
+    """Return a configuration with a further link. ``addresses`` holds the address of each node."""
+    in_node_order = [addresses[node] for node in cluster_nodes(config)]
+    return with_link(config, link_number, in_node_order)
+
+
 def _free_link_number(old: ClusterConfig, new: ClusterConfig) -> int | None:
     """Return the lowest link number that neither configuration uses, or None if all are in use."""
     used = {link.number for link in (*old.knet.links, *new.knet.links)}
-    return min(set(range(MAX_LINKS)) - used, default=None)
+    for number in range(MAX_LINKS):
+        if number not in used:
+            return number
+    return None
 
 
 def with_device_removed(parser: StepParser, start: SiteState, goal: Goal) -> RolloutProcedure | None:
     """Return a safe order in which Proxmox VE has no quorum device while nodes join or leave, or None."""
     old, new = start.shared_config, goal.config
-    if not (start.setting.is_proxmox and proxmox.ToolEdits.between(old, new).is_device_in_the_way):
+    if not start.setting.is_proxmox:
+        return None
+    if not proxmox.ToolEdits.between(old, new).is_device_in_the_way:
         return None
     goals = []
     if old.quorum.device is not None:
@@ -111,8 +124,10 @@ def with_device_removed(parser: StepParser, start: SiteState, goal: Goal) -> Rol
     if new.quorum.device is not None:
         goals.append(replace(goal, config=without_device(new), label="(new, without the quorum device)"))
     transitions = _reach_in_turn(parser, start, [*goals, goal])
+    if not transitions:
+        return None
     title = "the removal of the quorum device while the nodes change"
-    return RolloutProcedure(title=title, transitions=transitions) if transitions else None
+    return RolloutProcedure(title=title, transitions=transitions)
 
 
 def _reach_in_turn(parser: StepParser, start: SiteState, goals: Sequence[Goal]) -> tuple[StepTransition, ...]:
@@ -123,7 +138,7 @@ def _reach_in_turn(parser: StepParser, start: SiteState, goals: Sequence[Goal]) 
         # The earlier goals may have used up the version that this goal's file specifies.
         config = goal.config
         raised = raised_version(config, state)
-        if (raised.version or 0) > (config.version or 0):
+        if is_newer(raised, than=config):
             config = raised
         order = OrderSearch(parser, replace(goal, config=config)).run(state)
         if order.harm:
@@ -194,13 +209,15 @@ def _full_stop(
     if start.running:
         rollout.add("stop", "corosync", "on", "all")
 
-    for name in {**start.switches, **target.switches}:
+    all_switches = {**start.switches, **target.switches}
+    for name in all_switches:
         if differences.switch_differs(start, target, name):
             rollout.add(verb, name)
     for words in _host_steps(rollout.state, target):
         rollout.add(verb, *words)
     nodes = list(cluster_nodes(goal.config))
-    if not all(is_same_config(start.files.get(node), goal.config) for node in nodes):
+    all_have_new_file = all(is_same_config(start.files.get(node), goal.config) for node in nodes)
+    if not all_have_new_file:
         rollout.add_step(_copy_to_all(verb, goal.config))
 
     members = [node for node in nodes if not proxmox.must_join(start, node)]

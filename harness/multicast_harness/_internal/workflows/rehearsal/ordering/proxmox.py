@@ -18,6 +18,7 @@ from multicast_harness._internal.workflows.change_check.needs.state import (
     is_same_config,
 )
 from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of
+from multicast_harness._internal.workflows.rehearsal.ordering.config_versions import is_newer
 
 _FIREWALL = "pve-firewall"
 _DEVICE_FIRST = "Proxmox VE needs the quorum device to be removed before a node joins or leaves"
@@ -54,7 +55,9 @@ def host_file_differs(state: SiteState, goal: SiteState, node: str) -> bool:
     old, new = state.firewalls.get(node), goal.firewalls.get(node)
     if node not in state.setting.nodes or old == new:
         return False
-    return any(files is not None and files.tool == _FIREWALL for files in (old, new))
+    had_host_file = old is not None and old.tool == _FIREWALL
+    has_host_file = new is not None and new.tool == _FIREWALL
+    return had_host_file or has_host_file
 
 
 def ceph_file_differs(state: SiteState, goal: SiteState) -> bool:
@@ -82,7 +85,8 @@ def firewalls_to_stop(before: SiteState, after: SiteState, writers: Sequence[str
     # As few firewalls as possible should stop, so the nodes without quorum are tried first.
     for nodes in (cut_off, candidates):
         unfiltered = replace(before, unfiltered=frozenset(nodes), previous=before)
-        keeps_quorum = Assessment(unfiltered).membership.quorate <= quorate_after
+        quorate_meanwhile = Assessment(unfiltered).membership.quorate
+        keeps_quorum = quorate_meanwhile.issubset(quorate_after)
         if keeps_quorum and all(can_write(unfiltered, writer) for writer in writers):
             return tuple(nodes)
     return ()
@@ -93,18 +97,23 @@ def firewalls_to_stop(before: SiteState, after: SiteState, writers: Sequence[str
 
 def overwrites(shared: ClusterConfig, local: ClusterConfig) -> bool:
     """Return whether pmxcfs replaces a node's own file with the shared one."""
-    return (local.version or 0) <= (shared.version or 0)
+    return not is_newer(local, than=shared)
 
 
 def has_newer_copies(state: SiteState) -> bool:
     """Return whether a member has a local corosync.conf that is newer than the one in /etc/pve."""
-    return not all(overwrites(state.shared_config, state.files[node]) for node in state.members)
+    return any(is_newer(state.files[node], than=state.shared_config) for node in state.members)
+
+
+def _has_versioned_shared_file(state: SiteState) -> bool:
+    """Return whether a site has a corosync.conf in /etc/pve, and whether it specifies a config_version."""
+    return state.setting.is_proxmox and bool(state.shared_config.version)
 
 
 def copy_obstacle(state: SiteState, node: str, config: ClusterConfig) -> str:
     """Return the reason why a node would not keep a local corosync.conf, or an empty string."""
     shared = state.shared_config
-    if not (state.setting.is_proxmox and shared.version and node in state.members):
+    if not _has_versioned_shared_file(state) or node not in state.members:
         return ""
     if is_same_config(config, shared) or not overwrites(shared, config):
         return ""
@@ -117,11 +126,11 @@ def copy_obstacle(state: SiteState, node: str, config: ClusterConfig) -> str:
 def synchronised(state: SiteState) -> SiteState:
     """Return a state in which the nodes that have regained quorum have received the shared corosync.conf."""
     shared = state.shared_config
-    if not (state.setting.is_proxmox and shared.version):
+    if not _has_versioned_shared_file(state):
         return state
     received = {}
     for node in state.running:
-        is_behind = (state.files[node].version or 0) < shared.version
+        is_behind = is_newer(shared, than=state.files[node])
         if is_behind and can_write(state, node):
             received[node] = shared
     if not received:
@@ -162,8 +171,10 @@ def needs_certificates(old: ClusterConfig, new: ClusterConfig) -> bool:
     if not uses_tls(old):
         return True
     # The certificates are signed by one server, and are issued for the name of the cluster.
-    servers = {config.quorum.device.host for config in (old, new) if config.quorum.device}
-    return len(servers) > 1 or old.name != new.name
+    assert old.quorum.device is not None
+    assert new.quorum.device is not None
+    has_new_server = old.quorum.device.host != new.quorum.device.host
+    return has_new_server or old.name != new.name
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -215,4 +226,6 @@ class ToolEdits:
         if not (self.removes_device or self.adds_device):
             return ""
         absent = [node for node in cluster_nodes(state.shared_config) if not can_write(state, node)]
-        return f"pvecm qdevice needs all nodes, including {join_names(absent)}" if absent else ""
+        if absent:
+            return f"pvecm qdevice needs all nodes, including {join_names(absent)}"
+        return ""

@@ -66,7 +66,8 @@ class Restarts:
         """The interfaces that go down and return. A bond or a bridge takes its ports down with it."""
         change = self.change
         in_both_versions = change.old.keys() & change.new.keys()
-        names = in_both_versions & (self.certain | self.possible)
+        restarting = self.certain | self.possible
+        names = in_both_versions & restarting
         # Upper interfaces come first in this order, so a restart reaches the members of a bond in a bridge.
         for name, interface in reversed(change.new.items()):
             if interface.master in names and name in change.old:
@@ -77,7 +78,8 @@ class Restarts:
     def deleted(self) -> frozenset[str]:
         """The virtual interfaces that may return as new devices."""
         names = self.change.with_upper_vlans(set(self.interrupted))
-        return frozenset(name for name in names if self.change.new[name].kind)
+        virtual_names = [name for name in names if self.change.new[name].kind]  # A card has no kind.
+        return frozenset(virtual_names)
 
 
 def usual_tool(path: str) -> NetworkTool | None:
@@ -139,6 +141,7 @@ class _ChangedFiles:
 
 
 def _compare_files(change: NetworkChange, *, is_proxmox: bool, is_old_system: bool) -> _ChangedFiles:
+    """Return the tools and the interfaces of the network files that are added, removed or edited."""
     old_files = {file.path: file for file in change.before.files}
     new_files = {file.path: file for file in change.after.files}
     changed = _ChangedFiles()
@@ -180,7 +183,8 @@ def _tool(path: str, change: NetworkChange, *, is_proxmox: bool, is_old_system: 
     """Return the tool that reads a file, where several tools use the same path."""
     tool = usual_tool(path)
     assert tool is not None
-    if tool is NetworkTool.IFUPDOWN and not is_old_system and _has_ifupdown2(change, is_proxmox=is_proxmox):
+    may_be_ifupdown2 = tool is NetworkTool.IFUPDOWN and not is_old_system
+    if may_be_ifupdown2 and _has_ifupdown2(change, is_proxmox=is_proxmox):
         return NetworkTool.IFUPDOWN2
     if "/network-scripts/" in path:
         # Any interface outside NetworkManager shows that the host has the network scripts.
@@ -203,13 +207,16 @@ def _has_ifupdown2(change: NetworkChange, *, is_proxmox: bool) -> bool:
 
 def _restarted_stanzas(change: NetworkChange) -> set[str]:
     """Return the interfaces that need ifup, because they are new or because ``ip`` cannot change them."""
-    names = change.with_upper_vlans(change.recreated | change.restarted_bonds | change.opaque)
-    names |= change.new.keys() - change.old.keys()
+    beyond_ip_commands = change.recreated | change.restarted_bonds | change.opaque
+    added = change.new.keys() - change.old.keys()
+    names = change.with_upper_vlans(beyond_ip_commands) | added
     # The member of a bond or the port of Open vSwitch also restarts if its master restarts or changes.
     for name, interface in change.new.items():
-        if not (change.is_bond_member(interface) or change.has_ovs_master(interface)):
+        follows_master = change.is_bond_member(interface) or change.has_ovs_master(interface)
+        if not follows_master:
             continue
-        if interface.master in names or interface.master != change.previous(name).master:
+        has_new_master = interface.master != change.previous(name).master
+        if has_new_master or interface.master in names:
             names.add(name)
     return names
 
@@ -231,7 +238,10 @@ def _restarted_profiles(change: NetworkChange, edited: set[str], added: set[str]
         if name not in change.old or interface.master != change.old[name].master:
             names.add(name)
     # A port goes down with its master, so its edited profile cannot be reapplied.
-    edited_ports = {name for name in edited & change.new.keys() if change.new[name].master in names}
+    edited_ports = set()
+    for name, interface in change.new.items():
+        if name in edited and interface.master in names:
+            edited_ports.add(name)
     return names | edited_ports
 
 
@@ -244,8 +254,11 @@ def _restarted_by_networkd(change: NetworkChange, edited: Collection[str], *, is
         if any(_RENDERER.match(line) for line in file.settings):
             return set(change.new)  # netplan restarts NetworkManager, and disconnects its devices.
     members = {name for name, interface in change.new.items() if change.is_bond_member(interface)}
-    # One file can match several members, and a drop-in file names no interface.
-    is_member_edited = any(name in members or name not in change.new for name in edited)
-    if is_complete or is_member_edited:
+    if is_complete:
         return members
+    for name in edited:
+        # One file can match several members, and a drop-in file names no interface.
+        may_configure_member = name in members or name not in change.new
+        if may_configure_member:
+            return members
     return set()

@@ -45,7 +45,8 @@ def predict_harm(
     if transition.is_impossible or transition.exited:
         return Harm(effect="the step fails", cause=transition.remarks[-1])
     # The step is not to blame for a node that already lacks quorum.
-    excused = outsiders.union(before.state.running) - before.membership.quorate
+    running_or_outside = outsiders.union(before.state.running)
+    excused = running_or_outside - before.membership.quorate
     if _is_harmed(before.membership, after.membership, excused):
         effects = [clause for clause in (after.membership.problem, after.membership.consequence) if clause]
         return Harm(effect="; ".join(effects), cause=after.cause)
@@ -115,11 +116,13 @@ def predict_pause_harm(transition: StepTransition, outsiders: frozenset[str]) ->
         return None
     parts = perform_in_turn(transition)
     for part, following in pairwise(parts):
-        if harm := predict_harm(part, Assessment(part.before), Assessment(part.after), outsiders):
-            # An operation on the whole cluster names no device.
-            next_device = following.step.operations[0].device or "the next node"
-            pause = f"the commands are entered one device at a time, and before those for {next_device}"
-            return Harm(effect=f"{pause}, {harm.effect}", cause=harm.cause)
+        harm = predict_harm(part, Assessment(part.before), Assessment(part.after), outsiders)
+        if harm is None:
+            continue
+        # An operation on the whole cluster names no device.
+        next_device = following.step.operations[0].device or "the next node"
+        pause = f"the commands are entered one device at a time, and before those for {next_device}"
+        return Harm(effect=f"{pause}, {harm.effect}", cause=harm.cause)
     return None
 
 
@@ -149,4 +152,5 @@ def _is_harmed(before: Membership, after: Membership, excused: frozenset[str]) -
     running: set[str] = set()
     for members in after.partitions:
         running.update(members)
-    return bool(running - after.quorate - excused)
+    without_quorum = running - after.quorate
+    return not without_quorum.issubset(excused)

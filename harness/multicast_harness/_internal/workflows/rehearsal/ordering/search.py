@@ -22,6 +22,7 @@ from multicast_harness._internal.workflows.change_check.needs.state import (
 )
 from multicast_harness._internal.workflows.rehearsal.ordering import differences, proxmox
 from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of
+from multicast_harness._internal.workflows.rehearsal.ordering.config_versions import is_newer
 from multicast_harness._internal.workflows.rehearsal.ordering.safety import Harm, predict_harm
 from multicast_harness._internal.workflows.rehearsal.ordering.steps import (
     Operation,
@@ -133,11 +134,8 @@ class OrderSearch:
         transitions = self._extend(_PartialOrder(transitions=[], assessment=assessment))
         if transitions is not None:
             return Order(transitions=transitions)
-        return replace(
-            self._dead_end,
-            harm=self._dead_end.harm or "no step leads to the new state",
-            is_exhaustive=self._remaining_trials > 0,
-        )
+        harm = self._dead_end.harm or "no step leads to the new state"
+        return replace(self._dead_end, harm=harm, is_exhaustive=self._remaining_trials > 0)
 
     def pending(self, state: SiteState) -> list[str]:
         """Return the text of a step for each difference between a state and the goal."""
@@ -270,7 +268,9 @@ class OrderSearch:
             yield _single_step(verb, CLUSTER_FW)
         # If several firewall files keep the nodes from quorum, only one step for all of them repairs it.
         all_firewalls = shared_firewall_step(state, self._goal)
-        if all_firewalls and not is_complete and not assessment_of(state).membership.is_whole:
+        if is_complete or not all_firewalls:
+            return
+        if not assessment_of(state).membership.is_whole:
             yield _single_step(*all_firewalls)
 
     def _host_units(self, state: SiteState, switches: Sequence[str], *, is_complete: bool) -> Iterator[_Unit]:
@@ -328,18 +328,22 @@ class OrderSearch:
             yield (stop, *link_steps, *steps.firewall, start)
 
     def _is_firewall_due(self, state: SiteState, host: str, *, is_complete: bool) -> bool:
+        """Return whether the firewall of a host differs from the goal, and can change in a state."""
         if not proxmox.host_file_differs(state, self._goal.state, host):
             return differences.firewall_differs(state, self._goal.state, host)
-        # A node writes its host.fw once it runs corosync. The file of a node that leaves no longer matters.
-        return host in cluster_nodes(self._goal.config) and (is_complete or host in state.running)
+        if host not in cluster_nodes(self._goal.config):
+            return False  # The host.fw of a node that leaves no longer matters.
+        # A node writes its host.fw once it runs corosync.
+        return is_complete or host in state.running
 
     def _config(self, state: SiteState) -> ClusterConfig:
         """Return the corosync.conf to reach, whose config_version pvecm may have raised."""
-        wanted, shared = self._goal.config, state.shared_config
-        if not state.setting.is_proxmox or (shared.version or 0) <= (wanted.version or 0):
-            return wanted
-        differs_only_in_version = is_same_config(with_version(wanted, shared.version), shared)
-        return shared if differs_only_in_version else wanted
+        goal_config, shared = self._goal.config, state.shared_config
+        is_overtaken = state.setting.is_proxmox and is_newer(shared, than=goal_config)
+        if not is_overtaken:
+            return goal_config
+        differs_only_in_version = is_same_config(with_version(goal_config, shared.version), shared)
+        return shared if differs_only_in_version else goal_config
 
     def _corosync_units(self, state: SiteState, *, is_complete: bool) -> Iterator[_Unit]:
         """Yield the units that install the new corosync.conf, or else those that make the nodes run it."""
@@ -359,7 +363,8 @@ class OrderSearch:
         """Yield the units that remain when all ``running`` nodes have the new corosync.conf."""
         is_shared_behind = state.setting.is_proxmox and not is_same_config(state.shared_config, config)
         # pvecm adds only a node that the shared file lists.
-        yield from self._start_units(state, config, can_join=is_complete or not is_shared_behind)
+        can_join = is_complete or not is_shared_behind
+        yield from self._start_units(state, config, can_join=can_join)
 
         with_old_settings = [node for node in running if not is_same_config(state.running[node], config)]
         restarting = with_old_settings if is_complete else _first_restarts(state, config, with_old_settings)
@@ -369,15 +374,17 @@ class OrderSearch:
         # After the local copies have taken effect, the shared file must catch up with them.
         if not is_shared_behind:
             return
-        if is_complete or (not with_old_settings and proxmox.can_write(state)):
+        all_run_new_settings = not with_old_settings
+        if is_complete or (all_run_new_settings and proxmox.can_write(state)):
             yield (self._distribution_step(state, config),)
 
     def _installation_unit(
         self, state: SiteState, config: ClusterConfig, running: Sequence[str], outdated: Sequence[str]
     ) -> _Unit:
         """Return the unit that installs a corosync.conf on the ``outdated`` among the ``running`` nodes."""
+        is_partly_installed = outdated != running
         # Without quorum, /etc/pve is read-only, so each node needs a local copy and a restart.
-        if outdated != running or not assessment_of(state).membership.quorate:
+        if is_partly_installed or not assessment_of(state).membership.quorate:
             return (_copy(self._installation_text(config), outdated, config),)
         distribution = self._distribution_step(state, config)
         # Proxmox VE reloads corosync by itself.
@@ -397,7 +404,8 @@ class OrderSearch:
             elif is_same_config(state.files.get(node), config):
                 yield (start,)
             else:
-                yield (_copy(self._installation_text(config), [node], config), start)
+                installation = _copy(self._installation_text(config), [node], config)
+                yield (installation, start)
 
     def _distribution_step(self, state: SiteState, config: ClusterConfig) -> RolloutStep:
         return RolloutStep(text=self._installation_text(config), operations=tuple(distribute(state, config)))

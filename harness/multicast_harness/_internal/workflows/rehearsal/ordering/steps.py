@@ -17,6 +17,7 @@ from multicast_harness._internal.workflows.change_check.needs.reloading import (
 from multicast_harness._internal.workflows.change_check.needs.state import SiteState, cluster_nodes
 from multicast_harness._internal.workflows.rehearsal.ordering import proxmox
 from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of
+from multicast_harness._internal.workflows.rehearsal.ordering.config_versions import version_number
 
 
 class StepAction(Enum):
@@ -115,15 +116,18 @@ def _with_history(transition: StepTransition) -> StepTransition:
     """Give the state after a step its duration and its predecessor, and let /etc/pve synchronise."""
     step, before = transition.step, transition.before
     is_device_restart = bool(step.hold_s and step.devices(StepAction.POWER_OFF))
-    after = replace(transition.after, lasts_s=step.hold_s if is_device_restart else None)
+    lasts_s = step.hold_s if is_device_restart else None
+    after = replace(transition.after, lasts_s=lasts_s)
 
     # Quorum depends on the history, so a state without the restarting nodes precedes the result.
+    previous = before
     interim = None
     restarting = step.devices(StepAction.RESTART)
     if restarting:
         others = {node: config for node, config in after.running.items() if node not in restarting}
         interim = replace(after, running=others, previous=before)
-    after = proxmox.synchronised(replace(after, previous=interim or before))
+        previous = interim
+    after = proxmox.synchronised(replace(after, previous=previous))
     return replace(transition, interim=interim, after=after)
 
 
@@ -173,7 +177,7 @@ def with_undo_versions(transitions: Sequence[StepTransition]) -> list[StepTransi
     version = 0
     for transition in transitions:
         for config in (*transition.after.files.values(), transition.after.shared_config):
-            version = max(version, config.version or 0)
+            version = max(version, version_number(config))
     numbered = []
     for transition in reversed(transitions):
         version += _versions_for_undo(transition)
@@ -198,7 +202,8 @@ def _versions_for_undo(transition: StepTransition) -> int:
 def _nodes_to_unfilter(state: SiteState, step: RolloutStep) -> tuple[str, ...]:
     """Return the nodes whose firewall must stop, because it withholds the quorum that its repair needs."""
     actions = {operation.action for operation in step.operations}
-    if not actions <= {StepAction.FIREWALL, StepAction.SHARED_FIREWALL}:
+    changes_only_firewalls = actions <= {StepAction.FIREWALL, StepAction.SHARED_FIREWALL}
+    if not changes_only_firewalls:
         return ()
     writers = [operation.device for operation in step.operations if _writes_shared_file(state, operation)]
     if all(proxmox.can_write(state, node) for node in writers):
@@ -210,6 +215,7 @@ def _nodes_to_unfilter(state: SiteState, step: RolloutStep) -> tuple[str, ...]:
 
 
 def _writes_shared_file(state: SiteState, operation: Operation) -> bool:
+    """Return whether an operation writes to /etc/pve."""
     source = operation.source or state
     if operation.action is StepAction.FIREWALL:
         return proxmox.host_file_differs(state, source, operation.device)
@@ -252,7 +258,8 @@ def _obstacle(transition: StepTransition, operation: Operation) -> str:
         return proxmox.copy_obstacle(state, name, operation.config)
     # Pacemaker stores this setting in the running cluster, whereas Proxmox VE only stops local services.
     changes_fencing = action in {StepAction.DISARM, StepAction.ARM}
-    if changes_fencing and not state.running and not state.setting.is_proxmox:
+    needs_running_cluster = changes_fencing and not state.setting.is_proxmox
+    if needs_running_cluster and not state.running:
         return "the fencing of a stopped cluster cannot be changed"
     return ""
 
@@ -266,7 +273,9 @@ def _impossible(transition: StepTransition, reason: str) -> StepTransition:
 
 
 def _state_after(state: SiteState, operation: Operation) -> SiteState:  # noqa: PLR0911  one return per action
-    name, source = operation.device, operation.source or state
+    """Return the state after an operation that neither starts nor reloads corosync."""
+    name = operation.device
+    source = operation.source or state
     other_daemons = {node: config for node, config in state.running.items() if node != name}
     match operation.action:
         case StepAction.NETWORK:
@@ -296,6 +305,7 @@ def _state_after(state: SiteState, operation: Operation) -> SiteState:  # noqa: 
 
 
 def _with_switch(state: SiteState, operation: Operation) -> SiteState:
+    """Return the state in which a switch is removed, replaced as a whole, or changed in some of its parts."""
     assert operation.source is not None
     name, switches = operation.device, dict(state.switches)
     target = operation.source.switches.get(name)
@@ -349,7 +359,8 @@ def _highest_version(transition: StepTransition) -> int:
     for node in transition.step.devices(StepAction.START, StepAction.RESTART):
         if node in state.files:
             configs[node] = state.files[node]
-    return max((config.version or 0 for config in configs.values()), default=0)
+    versions = [version_number(config) for config in configs.values()]
+    return max(versions, default=0)
 
 
 def _join(transition: StepTransition, node: str) -> StepTransition:
@@ -374,12 +385,12 @@ def _distribute(transition: StepTransition, config: ClusterConfig) -> StepTransi
     if obstacle := edits.obstacle(state):
         return _impossible(transition, obstacle)
     # Each edit by pvecm raises the version by one, so the edits may overtake the version of the new file.
-    old_version = state.shared_config.version
-    if old_version and config.version:
-        version_after_edits = old_version + edits.count
-        if old_version < config.version < version_after_edits:
-            config = with_version(config, version_after_edits)
-            transition = _with_remark(transition, f"pvecm raises config_version to {config.version}")
+    old_version = version_number(state.shared_config)
+    version_after_edits = old_version + edits.count
+    is_overtaken = 0 < old_version < version_number(config) < version_after_edits
+    if is_overtaken:
+        config = with_version(config, version_after_edits)
+        transition = _with_remark(transition, f"pvecm raises config_version to {config.version}")
     files = dict(state.files)
     for node in _reloading_nodes(state):
         if proxmox.overwrites(config, files[node]):
@@ -400,7 +411,8 @@ def _reloading_nodes(state: SiteState) -> tuple[str, ...]:
 def _reload(transition: StepTransition, earlier: SiteState | None = None) -> StepTransition:
     """Reload corosync. ``earlier`` is the state before the files changed, if they changed just now."""
     state = transition.after
-    members = _reloading_nodes(earlier or state)
+    state_at_request = state if earlier is None else earlier
+    members = _reloading_nodes(state_at_request)
     if not members:
         return _impossible(transition, "corosync is not running on any node")
     running = dict(state.running)

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
+from typing import NamedTuple
 from weakref import WeakKeyDictionary
 
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
@@ -33,8 +34,12 @@ from multicast_harness._internal.workflows.rehearsal.ordering.steps import (
 )
 from multicast_harness._internal.workflows.rehearsal.ordering.transients import list_phases
 
-_Loss = tuple[str, tuple[str, str] | None]
-"""A broken need, with a sender and a receiver for which it is broken."""
+
+class _Loss(NamedTuple):
+    """A broken need, with a sender and a receiver for which it is broken, or None if it lists no pairs."""
+
+    need: str
+    pair: tuple[str, str] | None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -105,14 +110,17 @@ def choose_commands(name: str, before: SiteState, after: SiteState) -> ChosenCom
 
 
 def _choose(name: str, before: SiteState, after: SiteState) -> ChosenCommands:
+    """Assess the alternative orders of the commands for a switch, and return the least harmful order."""
     old, new = before.switches[name], after.switches[name]
     evaluator = _Evaluator(name, before, after)
     restart_states = []
     if _needs_restart(old, new):
         while_restarting = replace(after, off=after.off | {name})
         restart_states.append((f"{name} must restart for its new MTU", while_restarting))
-    if withheld := write_change(old, new).withheld:
-        return evaluator.assess(ChosenCommands(script=Script(), withheld=withheld), restart_states)
+    withheld = write_change(old, new).withheld
+    if withheld:
+        no_commands = ChosenCommands(script=Script(), withheld=withheld)
+        return evaluator.assess(no_commands, restart_states)
 
     candidates = []
     for script in alternative_scripts(old, new):
@@ -142,6 +150,7 @@ def _severity(commands: ChosenCommands) -> tuple[bool, int]:
 
 
 def _needs_restart(old: Switch, new: Switch) -> bool:
+    """Return whether a switch gets a global MTU that its release of IOS applies only after a restart."""
     if new.device.platform != "cisco-ios" or old.device.mtu == new.device.mtu:
         return False
     return not has_unified_mtu(new.device)
@@ -178,7 +187,8 @@ class _Evaluator:
             covered = self._covered_by_phases(losses, state)
             if covered:
                 is_urgent = True
-            lost_needs = {need for need, _pair in losses - covered}
+            uncovered = losses - covered
+            lost_needs = {loss.need for loss in uncovered}
             interrupted += [need for need in assessment.needs if need in lost_needs]
             if QUORUM in lost_needs and harm is None:
                 harm = Harm(
@@ -206,11 +216,14 @@ class _Evaluator:
 
 
 def _losses(assessment: Assessment) -> set[_Loss]:
+    """Return a loss for each pair of hosts between which a broken need fails."""
     losses: set[_Loss] = set()
     for name, need in assessment.needs.items():
-        if need.health is Health.BROKEN:
-            pairs = [pair for pair, health in need.pairs.items() if health is Health.BROKEN]
-            losses.update((name, pair) for pair in pairs)
-            if not pairs:
-                losses.add((name, None))
+        if need.health is not Health.BROKEN:
+            continue
+        broken_pairs = [pair for pair, health in need.pairs.items() if health is Health.BROKEN]
+        for pair in broken_pairs:
+            losses.add(_Loss(name, pair))
+        if not broken_pairs:
+            losses.add(_Loss(name, pair=None))
     return losses

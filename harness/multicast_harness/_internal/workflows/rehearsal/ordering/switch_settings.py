@@ -66,6 +66,7 @@ def changed_lines(old: Configuration, new: Configuration) -> tuple[ChangedLine, 
 
 @lru_cache(maxsize=32)
 def _changed_lines(files: _ConfigurationPair) -> tuple[ChangedLine, ...]:
+    """Pair each changed line with the ports and VLANs that it concerns."""
     old = Switch(name="", configuration=files.old)
     new = Switch(name="", configuration=files.new)
     ports = frozenset(changed_ports(old, new))
@@ -77,7 +78,8 @@ def _changed_lines(files: _ConfigurationPair) -> tuple[ChangedLine, ...]:
         if _lists_ports(change):
             for subject in change.setting.subjects:
                 subjects.update(ports_by_vlan.get(subject, ()))
-        lines.append(ChangedLine(change=change, subjects=frozenset(subjects), ports=ports & subjects))
+        changed_ports_of_line = ports & subjects
+        lines.append(ChangedLine(change=change, subjects=frozenset(subjects), ports=changed_ports_of_line))
     return tuple(lines)
 
 
@@ -86,14 +88,21 @@ def _moved_ports_by_vlan(old: Switch, new: Switch) -> dict[str, set[str]]:
     declared = {*old.device.vlans, *new.device.vlans}
     ports_by_vlan: dict[str, set[str]] = {}
     for name in changed_ports(old, new):
-        before, after = old.port(name), new.port(name)
-        vlans = set(member_vlans(before) ^ member_vlans(after))
-        old_untagged, new_untagged = untagged_vlan(before), untagged_vlan(after)
-        if old_untagged != new_untagged:
-            vlans.update(vlan for vlan in (old_untagged, new_untagged) if vlan)
-        for vlan in vlans & declared:
-            ports_by_vlan.setdefault(vlan_subject(vlan), set()).add(name)
+        for vlan in _changed_vlans(old.port(name), new.port(name)):
+            if vlan in declared:
+                ports_by_vlan.setdefault(vlan_subject(vlan), set()).add(name)
     return ports_by_vlan
+
+
+def _changed_vlans(old: Port, new: Port) -> set[int]:
+    """Return the VLANs that a port joins or leaves, and those whose tagging changes."""
+    vlans = set(member_vlans(old) ^ member_vlans(new))
+    old_untagged, new_untagged = untagged_vlan(old), untagged_vlan(new)
+    if old_untagged != new_untagged:
+        for vlan in (old_untagged, new_untagged):
+            if vlan:
+                vlans.add(vlan)
+    return vlans
 
 
 def _lists_ports(change: SettingChange) -> bool:
@@ -141,18 +150,22 @@ def _source_pairs(old: Switch, new: Switch) -> list[tuple[Configuration, Configu
 
     During a rollout, some ports already come from the new file and others still from the old one.
     """
-    pairs = {}
-    for subject in (_GLOBAL_SETTINGS, *sorted({*old.parts, *new.parts})):
+    separate_parts = sorted({*old.parts, *new.parts})
+    pairs_by_identity = {}  # A configuration cannot be hashed.
+    for subject in (_GLOBAL_SETTINGS, *separate_parts):
         before, after = old.source(subject), new.source(subject)
-        pairs[id(before), id(after)] = before, after
-    return list(pairs.values())
+        pairs_by_identity[id(before), id(after)] = before, after
+    return list(pairs_by_identity.values())
 
 
 def _is_due(line: ChangedLine, old: Switch, new: Switch, before: Configuration, after: Configuration) -> bool:
     """Return whether a line changes in a step, in which only some ports move from one file to the other."""
     # The most specific subjects decide: the changed ports, or else all ports and VLANs of the line.
     subjects = line.ports or line.subjects or {_GLOBAL_SETTINGS}
-    moving = {name for name in subjects if old.source(name) is before and new.source(name) is after}
+    moving = set()
+    for name in subjects:
+        if old.source(name) is before and new.source(name) is after:
+            moving.add(name)
     if not moving:
         return False
     if moving == subjects:
@@ -174,13 +187,19 @@ def _describe_line(change: SettingChange) -> str:
 
 def _describe_management(old: Configuration, new: Configuration) -> Iterator[str]:
     """Describe the changed lines that do not affect traffic, without comments and headings."""
-    for verb, version, other in (("Remove", old, new), ("Add", new, old)):
-        for line in ignored_lines(version, other):
-            text = line.text.strip()
-            is_command = text[0].islower()
-            ends_block = text in {"exit", "quit", "end", "return"}
-            if is_command and not ends_block:
-                yield _with_text(f"{verb} the line at {version.ledger.source}:{line.number}", quote(text))
+    yield from _describe_ignored_lines("Remove", old, missing_from=new)
+    yield from _describe_ignored_lines("Add", new, missing_from=old)
+
+
+def _describe_ignored_lines(verb: str, version: Configuration, missing_from: Configuration) -> Iterator[str]:
+    """Yield an instruction for each command that only ``version`` has, and that does not affect traffic."""
+    for line in ignored_lines(version, missing_from):
+        text = line.text.strip()
+        is_command = text[0].islower()
+        ends_block = text in {"exit", "quit", "end", "return"}
+        if is_command and not ends_block:
+            instruction = f"{verb} the line at {version.ledger.source}:{line.number}"
+            yield _with_text(instruction, quote(text))
 
 
 def _with_text(instruction: str, text: str) -> str:
@@ -188,13 +207,17 @@ def _with_text(instruction: str, text: str) -> str:
 
 
 def _describe_port(switch: Switch, old: Port, new: Port) -> str:
+    """Return a sentence that tells an operator how to change one port."""
     parts = []
-    if added := member_vlans(new) - member_vlans(old):
-        parts.append(f"add VLAN {format_ranges(added)}")
-    if removed := member_vlans(old) - member_vlans(new):
-        parts.append(f"remove VLAN {format_ranges(removed)}")
+    added_vlans = member_vlans(new) - member_vlans(old)
+    if added_vlans:
+        parts.append(f"add VLAN {format_ranges(added_vlans)}")
+    removed_vlans = member_vlans(old) - member_vlans(new)
+    if removed_vlans:
+        parts.append(f"remove VLAN {format_ranges(removed_vlans)}")
     if untagged_vlan(old) != untagged_vlan(new):
-        parts.append(f"set the untagged VLAN to {untagged_vlan(new) or 'none'}")
+        untagged = untagged_vlan(new) or "none"
+        parts.append(f"set the untagged VLAN to {untagged}")
     if old.mtu != new.mtu:
         parts.append(f"allow IP packets of {new.mtu} bytes")
     if old.lag != new.lag:

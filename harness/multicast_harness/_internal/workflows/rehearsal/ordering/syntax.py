@@ -20,6 +20,7 @@ from multicast_harness._internal.workflows.change_check.needs.state import (
     is_same_config,
 )
 from multicast_harness._internal.workflows.rehearsal.ordering import differences
+from multicast_harness._internal.workflows.rehearsal.ordering.config_versions import version_number
 from multicast_harness._internal.workflows.rehearsal.ordering.steps import Operation, RolloutStep, StepAction
 
 COROSYNC_CONF, CLUSTER_FW, SERVICES = "corosync.conf", "cluster.fw", "ceph.conf"
@@ -167,24 +168,25 @@ class StepParser:
 
     def _operations(self, words: Sequence[str], state: SiteState) -> list[Operation]:
         """Return the operations of one part of a step. Keywords may have any case, but names keep theirs."""
-        first_word = words[0] if words else ""
-        verb, arguments = first_word.lower(), words[1:]
-        keywords = [word.lower() for word in arguments]
-        if verb == "apply" and arguments:
-            subjects, source = self._split_source(arguments)
-            return self._apply(subjects, state, source)
-        if verb == "revert" and arguments:
-            return self._apply(arguments, state, self.old, is_rollback=True)
-        if verb == "reload" and keywords == ["corosync"]:
-            return [Operation(action=StepAction.RELOAD)]
-        if verb in _HA_ACTIONS and keywords == ["ha"]:
-            return [Operation(action=_HA_ACTIONS[verb])]
-        if verb in _COROSYNC_ACTIONS and keywords[:2] == ["corosync", "on"] and len(arguments) > 2:
-            return self._corosync_operations(_COROSYNC_ACTIONS[verb], arguments[2:], state)
-        if verb == "power" and len(arguments) > 1 and keywords[0] in {"off", "on"}:
-            devices = self._devices(arguments[1:], state)
-            return list(self._power(devices, state, turns_on=keywords[0] == "on"))
-        raise _syntax_error(first_word)
+        match [word.lower() for word in words]:
+            case ["apply", _, *_]:
+                subjects, source = self._split_source(words[1:])
+                return self._apply(subjects, state, source)
+            case ["revert", _, *_]:
+                return self._apply(words[1:], state, self.old, is_rollback=True)
+            case ["reload", "corosync"]:
+                return [Operation(action=StepAction.RELOAD)]
+            case [verb, "ha"] if verb in _HA_ACTIONS:
+                return [Operation(action=_HA_ACTIONS[verb])]
+            case [verb, "corosync", "on", _, *_] if verb in _COROSYNC_ACTIONS:
+                node_words = words[3:]
+                return self._corosync_operations(_COROSYNC_ACTIONS[verb], node_words, state)
+            case ["power", "off" | "on" as position, _, *_]:
+                devices = self._devices(words[2:], state)
+                return list(self._power(devices, state, turns_on=position == "on"))
+            case _:
+                first_word = words[0] if words else ""
+                raise _syntax_error(first_word)
 
     def _split_source(self, words: Sequence[str]) -> tuple[Sequence[str], SiteState]:
         """Return the subjects in "SUBJECT... [from FOLDER]", and the state from which they are taken."""
@@ -317,7 +319,7 @@ def distribute(state: SiteState, config: ClusterConfig) -> list[Operation]:
 def raised_version(config: ClusterConfig, state: SiteState) -> ClusterConfig:
     """Return an earlier configuration with a config_version that the nodes accept in a state."""
     installed = [*state.files.values(), state.shared_config]
-    newest = max(installed, key=lambda file: file.version or 0)
+    newest = max(installed, key=version_number)
     if newest.version is None or newest is config:
         return config
     # If the newest file already has the wanted settings, no further version is needed.
@@ -331,8 +333,9 @@ def _syntax_error(first_word: str) -> InvalidStepError:
     verb = first_word.lower()
     if verb not in _VERBS:
         return InvalidStepError(f'"{first_word}" is not a step{_suggestion(first_word, _VERBS)}')
-    form = _FORMS["apply" if verb == "revert" else verb]  # Both verbs take the same arguments.
-    return InvalidStepError(f"the step is incomplete or has extra words; write {form}")
+    if verb == "revert":
+        verb = "apply"  # Both verbs take the same arguments.
+    return InvalidStepError(f"the step is incomplete or has extra words; write {_FORMS[verb]}")
 
 
 def _duration(text: str) -> float:
@@ -344,5 +347,8 @@ def _duration(text: str) -> float:
 
 
 def _suggestion(word: str, names: Sequence[str]) -> str:
-    close = difflib.get_close_matches(word.lower(), names, n=1)
-    return f'; did you mean "{close[0]}"?' if close else f"; use one of: {format_names(names)}"
+    """Return the end of an error message, with the name that is closest to a word or else with all names."""
+    close_matches = difflib.get_close_matches(word.lower(), names, n=1)
+    if close_matches:
+        return f'; did you mean "{close_matches[0]}"?'
+    return f"; use one of: {format_names(names)}"

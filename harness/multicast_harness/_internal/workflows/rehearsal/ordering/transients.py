@@ -40,6 +40,10 @@ class _Blocking:
     ends_s: dict[tuple[PortKey, int], float] = field(default_factory=dict)
     causes: dict[float, str] = field(default_factory=dict)
 
+    def blocked_at(self, at_s: float) -> frozenset[tuple[PortKey, int]]:
+        """Return the ports and VLANs that are still blocked at a time."""
+        return frozenset(port_vlan for port_vlan, end_s in self.ends_s.items() if end_s > at_s)
+
 
 def list_phases(transition: StepTransition) -> list[TransientPhase]:
     """Return the states between the start of a step and its final state."""
@@ -54,8 +58,8 @@ def list_phases(transition: StepTransition) -> list[TransientPhase]:
     from_s = 0.0
     for until_s, cause in sorted(blocking.causes.items()):
         cards_down = restarting if from_s < LINK_RESTART_S else frozenset()
-        blocked = frozenset(port_vlan for port_vlan, end_s in blocking.ends_s.items() if end_s > from_s)
-        state = replace(after, outage=Outage(cards=cards_down, blocked=blocked))
+        outage = Outage(cards=cards_down, blocked=blocking.blocked_at(from_s))
+        state = replace(after, outage=outage)
         phases.append(TransientPhase(from_s=from_s, until_s=until_s, state=state, cause=cause))
         from_s = until_s
     return phases
@@ -87,9 +91,8 @@ def _blocking_by_spanning_tree(before: SiteState, after: SiteState, restarting: 
         earlier = before.switching.ports.get(key)
         loses_carrier = bool(port.cards) and restarting.issuperset(port.cards)
         # A port that comes up blocks all its VLANs, whereas a working port blocks only the new ones.
-        if earlier is None or earlier.fault or loses_carrier:
-            blocked_vlans = port.vlans
-        else:
+        blocked_vlans = port.vlans
+        if earlier is not None and not earlier.fault and not loses_carrier:
             blocked_vlans = port.vlans - earlier.vlans
         if not blocked_vlans or not port.delay_s:
             continue
@@ -129,14 +132,22 @@ def _restarts(before: SiteState, after: SiteState, card: Card) -> bool:
 
 def restarts_link(before: SiteState, after: SiteState, card: Card) -> bool:
     """Return whether a card gets another cable, LAG, bond, bridge or MTU, or whether a tool restarts it."""
-    cable = after.cables[card]
-    if before.cables[card] != cable:
+    if before.cables[card] != after.cables[card]:
         return True
-    if cable.port and cable.switch in before.switches and cable.switch in after.switches:
-        old_lag = before.switches[cable.switch].group(cable.port)
-        new_lag = after.switches[cable.switch].group(cable.port)
-        if old_lag.name != new_lag.name:
-            return True
+    return _port_changes_lag(before, after, card) or _host_restarts_card(before, after, card)
+
+
+def _port_changes_lag(before: SiteState, after: SiteState, card: Card) -> bool:
+    """Return whether the switch port of a card joins or leaves a LAG."""
+    cable = after.cables[card]
+    old, new = before.switches.get(cable.switch), after.switches.get(cable.switch)
+    if not cable.port or old is None or new is None:
+        return False
+    return old.group(cable.port).name != new.group(cable.port).name
+
+
+def _host_restarts_card(before: SiteState, after: SiteState, card: Card) -> bool:
+    """Return whether a host's network tool restarts a card, or gives it another bond, bridge or MTU."""
     old, new = before.hosts.get(card.host), after.hosts.get(card.host)
     if old is None or new is None or old is new:
         return False

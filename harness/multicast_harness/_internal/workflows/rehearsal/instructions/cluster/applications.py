@@ -34,7 +34,8 @@ def application_instructions(transition: StepTransition) -> Instructions:
         if old == new:
             continue
         path = _service_path(name, is_proxmox=before.setting.is_proxmox)
-        change = FileChange(path=path, old=old.text if old else None, new=new.text, source=new.source)
+        old_text = old.text if old else None
+        change = FileChange(path=path, old=old_text, new=new.text, source=new.source)
         if name == KEEPALIVED_CONF:
             instructions = instructions.then(_keepalived(host, change))
         else:
@@ -73,6 +74,7 @@ def _file_instructions(hosts: list[str], change: FileChange) -> Instructions:
 
 
 def _keepalived(host: str, change: FileChange) -> Instructions:
+    """Return the instructions that install keepalived.conf, and then start or reload the daemon."""
     installation = _file_instructions([host], change)
     is_first_installation = change.old is None
     load = "enable --now" if is_first_installation else "reload"
@@ -97,6 +99,7 @@ def _powered_ceph_nodes(state: SiteState) -> list[str]:
 
 
 def _ceph(state: SiteState, change: FileChange) -> Instructions:
+    """Return the instructions that install ceph.conf, and then restart Ceph on one node at a time."""
     nodes = _powered_ceph_nodes(state)
     # Proxmox VE distributes the file from any one node.
     writers = [proxmox.writing_node(state)] if state.setting.is_proxmox else nodes

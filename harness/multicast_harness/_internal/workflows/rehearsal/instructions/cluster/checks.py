@@ -19,7 +19,11 @@ from multicast_harness._internal.workflows.change_check.needs.state import (
     link_addresses,
 )
 from multicast_harness._internal.workflows.rehearsal.instructions.model import CommandBlock
-from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of
+from multicast_harness._internal.workflows.rehearsal.ordering.assessments import (
+    assessment_of,
+    is_link_need,
+    link_needs,
+)
 from multicast_harness._internal.workflows.rehearsal.ordering.steps import StepAction, StepTransition
 
 WAIT_S = 60
@@ -55,34 +59,37 @@ def health_checks(transition: StepTransition) -> list[CommandBlock]:
     is_restart = after.lasts_s is not None
     if going_down and is_restart:
         notes = (f"This check succeeds only while corosync is down on {join_names(going_down)}.",)
-    return health_blocks(after, LONG_WAIT_S if is_slow else WAIT_S, notes)
+    limit_s = LONG_WAIT_S if is_slow else WAIT_S
+    return health_blocks(after, limit_s, notes)
 
 
 def health_blocks(state: SiteState, limit_s: int = WAIT_S, notes: tuple[str, ...] = ()) -> list[CommandBlock]:
     """Return the blocks that wait until each running node reports the predicted quorum, votes and links."""
     assessment = assessment_of(state)
-    membership = assessment.membership
     link_conditions = []
     if _are_all_links_up(assessment):
         link_conditions.append('! corosync-cfgtool -s | grep -Eq "disconnected|connected: *0"')
-    nodes_by_condition: dict[str, list[str]] = {}
-    for node, (total, expected) in membership.votes.counts.items():
-        condition = _votes_condition(
-            state.running[node], total, expected, is_quorate=node in membership.quorate
-        )
-        nodes_by_condition.setdefault(condition, []).append(node)
     blocks = []
-    for condition, nodes in nodes_by_condition.items():
-        devices = tuple(sorted(nodes, key=state.setting.nodes.index))
-        blocks.append(
-            CommandBlock(
-                devices=devices, lines=await_lines([condition, *link_conditions], limit_s), notes=notes
-            )
-        )
+    for votes_condition, nodes in _nodes_by_votes_condition(assessment).items():
+        in_site_order = sorted(nodes, key=state.setting.nodes.index)
+        lines = await_lines([votes_condition, *link_conditions], limit_s)
+        blocks.append(CommandBlock(devices=tuple(in_site_order), lines=lines, notes=notes))
     return blocks
 
 
+def _nodes_by_votes_condition(assessment: Assessment) -> dict[str, list[str]]:
+    """Group the running nodes by the quorum and the votes that they must report."""
+    membership = assessment.membership
+    nodes_by_condition: dict[str, list[str]] = {}
+    for node, (total, expected) in membership.votes.counts.items():
+        config = assessment.state.running[node]
+        condition = _votes_condition(config, total, expected, is_quorate=node in membership.quorate)
+        nodes_by_condition.setdefault(condition, []).append(node)
+    return nodes_by_condition
+
+
 def _votes_condition(config: ClusterConfig, total: int, expected: int, *, is_quorate: bool) -> str:
+    """Return the shell condition that a node reports some votes, and that it has or lacks quorum."""
     if config.program is Program.CMAN:
         # The expected votes are left out, because cman counts them differently from votequorum.
         text_after_quorum = "Active subsystems" if is_quorate else "Activity [Bb]locked"
@@ -98,15 +105,17 @@ def _are_all_links_up(assessment: Assessment) -> bool:
     """Return whether all listed nodes run kronosnet with the same links, and all links are healthy."""
     running = assessment.state.running
     for config in running.values():
-        if config.transport is not Transport.KNET or cluster_nodes(config).keys() != running.keys():
+        lists_running_nodes = cluster_nodes(config).keys() == running.keys()
+        if config.transport is not Transport.KNET or not lists_running_nodes:
             return False
     node_lists = {config.nodes for config in running.values()}
-    if len(node_lists) != 1 or not assessment.membership.is_whole:
+    share_node_list = len(node_lists) == 1
+    if not share_node_list or not assessment.membership.is_whole:
         return False
     # The state of a link that the user ignores is unknown.
-    if any(name.startswith("link") for name in assessment.state.setting.ignored):
+    if any(is_link_need(name) for name in assessment.state.setting.ignored):
         return False
-    links = [need for name, need in assessment.needs.items() if name.startswith("link")]
+    links = link_needs(assessment.needs)
     return all(link.health is Health.HEALTHY for link in links)
 
 
@@ -120,7 +129,8 @@ def has_version(config: ClusterConfig, version: int) -> str:
 def loaded_conditions(node: str, old: ClusterConfig | None, new: ClusterConfig) -> list[str]:
     """Return the conditions that show that a node runs new instead of old."""
     conditions = []
-    if new.version and (old is None or old.version != new.version):
+    has_new_version = old is None or old.version != new.version
+    if new.version and has_new_version:
         conditions.append(has_version(new, new.version))
     if old is None or new.program is Program.CMAN:
         return conditions
@@ -133,6 +143,7 @@ def _has_key(key: str, value: str) -> str:
 
 
 def _changed_keys(old: ClusterConfig, new: ClusterConfig) -> Iterator[str]:
+    """Yield a condition for each key of corosync's database that gets a new value or disappears."""
     old_settings, new_settings = dict(old.settings), dict(new.settings)
     for key in {**old_settings, **new_settings}:
         if old_settings.get(key) == new_settings.get(key):
@@ -166,6 +177,7 @@ def _flags(config: ClusterConfig) -> dict[str, bool]:
 
 
 def _changed_flags(old: ClusterConfig, new: ClusterConfig) -> Iterator[str]:
+    """Yield a condition for each flag of corosync-quorumtool that appears or disappears."""
     before = _flags(old)
     for flag, is_set in _flags(new).items():
         # Corosync 2 may keep the wait_for_all that two_node has implied, until it restarts.
@@ -176,11 +188,13 @@ def _changed_flags(old: ClusterConfig, new: ClusterConfig) -> Iterator[str]:
 
 
 def _changed_links(node: str, old: ClusterConfig, new: ClusterConfig) -> Iterator[str]:
+    """Yield a condition for each link of a node that is added, gets another address, or is removed."""
     before, after = link_addresses(old, node), link_addresses(new, node)
     for link_number, address in after.items():
         if link_number not in before:
             yield f'corosync-cfgtool -s | grep -q "^LINK ID {link_number}"'
         elif address is not None and address != before[link_number]:
             yield f'corosync-cfgtool -s | grep -qw "{address}"'
-    for link_number in sorted(before.keys() - after.keys()):
+    removed_links = before.keys() - after.keys()
+    for link_number in sorted(removed_links):
         yield f'! corosync-cfgtool -s | grep -q "^LINK ID {link_number}"'

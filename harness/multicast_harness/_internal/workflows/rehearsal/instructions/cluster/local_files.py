@@ -64,6 +64,7 @@ def revert_block(
 
 
 def _from_any_version(path: str, current: ClusterConfig, new: ClusterConfig) -> FileChange:
+    """Return a change whose guard accepts the current file with any config_version."""
     # The guard of a file skips a line with a hidden value.
     old = text_with_version(current, HIDDEN) if current.version else file_text(current)
     return FileChange(path=path, old=old, new=file_text(new))
@@ -167,13 +168,15 @@ def preparation_instructions(
         obstacles.append("Proxmox VE has no procedure that renames a cluster")
 
     key = key_file(new)
+    has_new_key = key != key_file(old)
     # Every cluster of Proxmox VE has a key.
-    if key and key != key_file(old) and not state.setting.is_proxmox:
+    if key and has_new_key and not state.setting.is_proxmox:
         note = "All nodes need the same key. If there is none, run corosync-keygen on one node, and copy it."
         commands.append(CommandBlock(devices=tuple(nodes), lines=(f"test -s {quote(key)}",), notes=(note,)))
 
     device = new.quorum.device
-    if device is not None and proxmox.needs_certificates(old, new) and not has_certificates:
+    lacks_certificates = proxmox.needs_certificates(old, new) and not has_certificates
+    if device is not None and lacks_certificates:
         if proxmox.uses_tls(old):
             obstacles.append("the quorum device needs new certificates; remove it, and then add it again")
         commands.append(_certificate_block(state, new.name, device.host, nodes))
@@ -191,7 +194,8 @@ def _certificate_block(state: SiteState, cluster: str, server: str, nodes: Seque
 def key_blocks(state: SiteState, node: str, config: ClusterConfig) -> list[CommandBlock]:
     """Return the block that copies the key and the certificates of a member to a new node."""
     # A running member is preferred as the source.
-    members = [name for name in (*state.running, *cluster_nodes(config)) if name in state.members]
+    candidates = (*state.running, *cluster_nodes(config))
+    members = [name for name in candidates if name in state.members]
     if not members:
         return []
     source_address = login_address(state, members[0])
@@ -216,15 +220,15 @@ def _download_lines(address: str, path: str) -> list[str]:
 
 
 def with_earlier_files(
-    transition: StepTransition, wanted: Mapping[str, ClusterConfig], blocks: Sequence[CommandBlock]
+    transition: StepTransition, configs: Mapping[str, ClusterConfig], blocks: Sequence[CommandBlock]
 ) -> list[CommandBlock]:
-    """Surround some blocks of an undo, so that corosync loads the wanted settings instead of its file.
+    """Surround some blocks of an undo, so that each node in ``configs`` loads these instead of its file.
 
     The file is put back afterwards, because the step did not change it.
     """
     state = transition.after
     preparation, cleanup = [], []
-    for node, config in wanted.items():
+    for node, config in configs.items():
         for address in _missing_addresses(state, node, config):
             words = f"{address}/{address.max_prefixlen} dev lo"
             note = f"Corosync must bind to {address}, which the node no longer has."
@@ -310,18 +314,18 @@ def _removed_names(old: ClusterConfig, new: ClusterConfig) -> list[str]:
 def _reload_undo(transition: StepTransition) -> list[CommandBlock]:
     """Return the blocks that make the nodes load the settings that they ran before a reload."""
     before, after = transition.before, transition.after
-    wanted = {}
+    earlier_configs = {}
     for node in changed_nodes(before, after):
         config = before.running[node]
         if services.Stack.of(before) is services.Stack.CMAN:  # Only cman rejects a lower version.
             config = with_version(config, transition.undo_version)
-        wanted[node] = config
-    if not wanted:
+        earlier_configs[node] = config
+    if not earlier_configs:
         return []
     reload = CommandBlock(devices=(transition.reloader,), lines=(services.reload_command(before),))
     # The undo leads from the state after the step back to the state before it.
-    blocks = [reload, *loaded_blocks(after, before, configs=wanted), *device_blocks(after, before)]
-    return [*with_earlier_files(transition, wanted, blocks), *health_blocks(before)]
+    blocks = [reload, *loaded_blocks(after, before, configs=earlier_configs), *device_blocks(after, before)]
+    return [*with_earlier_files(transition, earlier_configs, blocks), *health_blocks(before)]
 
 
 def changed_nodes(before: SiteState, after: SiteState) -> list[str]:

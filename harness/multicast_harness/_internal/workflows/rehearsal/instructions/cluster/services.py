@@ -60,6 +60,7 @@ def _in_phases(nodes: Sequence[str], phases: Sequence[str]) -> list[CommandBlock
 
 
 def _manager_stops(state: SiteState) -> list[str]:
+    """Return the commands that stop the HA services of a node, in the order in which they must run."""
     match Stack.of(state):
         case Stack.PROXMOX:
             return [f"systemctl stop {unit}" for unit in _PROXMOX_UNITS] if state.is_armed else []
@@ -100,11 +101,15 @@ def shutdown_blocks(state: SiteState, nodes: Sequence[str], command: str) -> lis
 def _keeps_majority(state: SiteState, nodes: Sequence[str]) -> bool:
     """Return whether pcs agrees to stop some nodes. It counts the votes, and ignores any tie breaker."""
     votes_by_node = assessment_of(state).membership.votes.counts
-    if not nodes or any(node not in votes_by_node for node in nodes):
+    are_all_running = all(node in votes_by_node for node in nodes)
+    if not nodes or not are_all_running:
         return False
     config = state.running[nodes[0]]
     total_votes, expected_votes = votes_by_node[nodes[0]]
-    leaving_votes = sum(entry.votes for name, entry in cluster_nodes(config).items() if name in nodes)
+    leaving_votes = 0
+    for name, entry in cluster_nodes(config).items():
+        if name in nodes:
+            leaving_votes += entry.votes
     quorum = 1 if config.two_node else expected_votes // 2 + 1
     return total_votes - leaving_votes >= quorum
 
@@ -160,6 +165,7 @@ def _device_starts(state: SiteState, node: str, earlier: SiteState) -> list[str]
 
 
 def _manager_starts(state: SiteState, *, is_new: bool = False) -> list[str]:
+    """Return the commands that start the HA services. A node that ``is_new`` has no CIB of Pacemaker yet."""
     match Stack.of(state):
         case Stack.PROXMOX:
             return ["systemctl start pve-ha-crm pve-ha-lrm"] if state.is_armed else []
@@ -215,7 +221,9 @@ def device_lines(old: ClusterConfig | None, new: ClusterConfig, *, is_stopped: b
         return [enable, f"systemctl start {_DEVICE}"]
     if is_stopped:
         return [f"systemctl start {_DEVICE}"]
-    return [f"systemctl restart {_DEVICE}"] if _device_settings(old) != _device_settings(new) else []
+    if _device_settings(old) != _device_settings(new):
+        return [f"systemctl restart {_DEVICE}"]
+    return []
 
 
 def _device_settings(config: ClusterConfig) -> dict[str, str]:
@@ -254,8 +262,11 @@ def fencing_conditions(state: SiteState) -> list[str]:
     """Return the conditions that hold on each running node after fencing_blocks."""
     if Stack.of(state) in {Stack.PROXMOX, Stack.CMAN}:
         return started_conditions(state)
-    query = f"crm_attribute --name stonith-enabled --query --quiet | grep -qx {str(state.is_armed).lower()}"
-    return [query if Stack.of(state) is Stack.PCS else _only_if(_HAS_PACEMAKER, query)]
+    enabled = "true" if state.is_armed else "false"
+    query = f"crm_attribute --name stonith-enabled --query --quiet | grep -qx {enabled}"
+    if Stack.of(state) is Stack.PCS:
+        return [query]
+    return [_only_if(_HAS_PACEMAKER, query)]
 
 
 def _quorate_node(state: SiteState) -> str:

@@ -59,7 +59,8 @@ def _distribution_blocks(
     old, new = before.shared_config, after.shared_config
     install = local_files.install_block(writer, change, validation=_tool_lines(edits, old, new))
     blocks = [_with_server_note(install, edits, new)]
-    if local_files.changed_nodes(before, after) and is_same_config(before.files[writer], new):
+    writer_has_file = is_same_config(before.files[writer], new)
+    if writer_has_file and local_files.changed_nodes(before, after):
         # Proxmox VE reloads corosync only if the node's own file changes.
         blocks.append(CommandBlock(devices=(writer,), lines=(services.reload_command(before),)))
     # The quorum device reads its settings from corosync, so it must wait for the reload.
@@ -93,7 +94,9 @@ def _undo_blocks(transition: StepTransition) -> list[CommandBlock]:
     if is_same_config(before.files[writer], new):
         return _catch_up_undo(transition)
 
-    restored = with_version(old, transition.undo_version if old.version else None)
+    # A file without a version stays without one.
+    restored_version = transition.undo_version if old.version else None
+    restored = with_version(old, restored_version)
     reverse_edits = proxmox.ToolEdits.between(new, old)
     pvecm_lines = _tool_lines(reverse_edits, new, old)
     restore = local_files.revert_block(
@@ -133,10 +136,10 @@ def _catch_up_undo(transition: StepTransition) -> list[CommandBlock]:
     blocks = [local_files.revert_block(writer, _shared_path(new), current=new, earlier=old)]
     blocks += _unmask_blocks(before, _listed_only_in(old, other=new))
     # The nodes keep their own files and settings, because the restored version is lower than theirs.
-    wanted = {node: before.running[node] for node in local_files.changed_nodes(before, after)}
-    if wanted:
+    earlier_configs = {node: before.running[node] for node in local_files.changed_nodes(before, after)}
+    if earlier_configs:
         reload = CommandBlock(devices=(writer,), lines=(services.reload_command(before),))
-        blocks += local_files.with_earlier_files(transition, wanted, [reload])
+        blocks += local_files.with_earlier_files(transition, earlier_configs, [reload])
     return blocks
 
 
@@ -163,9 +166,12 @@ def _with_server_note(block: CommandBlock, edits: proxmox.ToolEdits, config: Clu
 
 
 def _device_blocks(before: SiteState, after: SiteState, edits: proxmox.ToolEdits) -> list[CommandBlock]:
+    """Return the blocks that make the quorum device follow a new file, unless pvecm has removed it."""
     if edits.adds_device:  # The daemon has started with the settings of pvecm, not with those of the user.
         return [CommandBlock(devices=tuple(after.running), lines=("systemctl restart corosync-qdevice",))]
-    return [] if edits.removes_device else local_files.device_blocks(before, after)
+    if edits.removes_device:
+        return []
+    return local_files.device_blocks(before, after)
 
 
 def _listed_only_in(config: ClusterConfig, *, other: ClusterConfig) -> list[str]:
@@ -189,7 +195,9 @@ def _mask_blocks(state: SiteState, nodes: list[str]) -> list[CommandBlock]:
 
 def _unmask_blocks(state: SiteState, nodes: list[str]) -> list[CommandBlock]:
     powered = _powered_members(state, nodes)
-    return [CommandBlock(devices=powered, lines=("systemctl unmask corosync",))] if powered else []
+    if not powered:
+        return []
+    return [CommandBlock(devices=powered, lines=("systemctl unmask corosync",))]
 
 
 def join_blocks(transition: StepTransition, node: str) -> list[CommandBlock]:

@@ -108,7 +108,8 @@ def _stop_undo(part: StepTransition) -> list[CommandBlock]:
     no_longer_running = [node for node in before.running if node not in after.running]
     starts = services.start_blocks(before, no_longer_running, earlier=after)
     blocks += local_files.with_earlier_files(part, _earlier_configs(part, no_longer_running), starts)
-    blocks += health_blocks(before, LONG_WAIT_S if switched_off else WAIT_S)
+    limit_s = LONG_WAIT_S if switched_off else WAIT_S
+    blocks += health_blocks(before, limit_s)
     return blocks
 
 
@@ -219,6 +220,7 @@ def _started_checks(
 
 
 def _power_off_blocks(state: SiteState, devices: Sequence[str], *, restarts: bool) -> list[CommandBlock]:
+    """Return the commands that shut down or reboot the nodes, and a manual action for the other devices."""
     nodes = [name for name in devices if name in state.setting.nodes]
     command = "reboot" if restarts else "poweroff"
     if services.Stack.of(state) is not services.Stack.CMAN:
@@ -243,8 +245,9 @@ def _power_on_blocks(state: SiteState, devices: Sequence[str], *, restarts: bool
     line = f"Wait for the restart of {names}." if restarts else f"Switch on {names}, and wait for the boot."
     blocks = [CommandBlock(devices=tuple(devices), lines=(line,), kind=CommandKind.MANUAL)]
     nodes = tuple(name for name in devices if name in state.running)
-    if nodes and not state.is_armed and services.Stack.of(state) is services.Stack.PROXMOX:
-        # The HA services start at boot.
+    # The HA services of Proxmox VE start at boot.
+    must_stop_ha = not state.is_armed and services.Stack.of(state) is services.Stack.PROXMOX
+    if nodes and must_stop_ha:
         blocks.append(
             CommandBlock(devices=nodes, lines=("systemctl stop pve-ha-lrm", "systemctl stop pve-ha-crm"))
         )
