@@ -61,6 +61,7 @@ class StricterList:
         """
         name = self.interface.name
         if self.withdraws_permit:
+            # If no line has changed, the entries are only reordered.
             responsible = switch.culprits(self.changes) if self.changes else (switch.moved(self.deny_line),)
             yield ConnectivityLoss(
                 device=switch.name,
@@ -93,39 +94,49 @@ def stricter_lists(
 ) -> Iterator[StricterList]:
     """Yield the inbound and the outbound access list of an interface, if they deny more than before."""
     for direction in ("acl_in", "acl_out"):
-        # An interface without a list, or with an undefined list, permits everything.
-        old_entries = switch.old.acls.get(getattr(before, direction), (_PERMIT_ALL,))
-        new_entries = switch.new.acls.get(getattr(after, direction), (_PERMIT_ALL,))
-        binding_changes = switch.lines_setting([before], [after], (direction,))
-        entry_changes = switch.lines_at(
-            [entry.line for entry in old_entries], [entry.line for entry in new_entries]
-        )
-        stricter = StricterList(
-            interface=before, old=old_entries, new=new_entries, changes=binding_changes + entry_changes
-        )
-        try:
-            denied = list(newly_denied(old_entries, new_entries))
-        except TooComplexError as error:
-            yield replace(stricter, limit=str(error))
-            continue
-        if not denied:
-            continue
+        stricter = _compare_lists(switch, before, after, direction)
+        if stricter is not None:
+            yield stricter
 
-        withdrawn = [denial for denial in denied if _is_withdrawn(denial.permit, new_entries)]
-        # If the entries that decide on a withdrawn packet have changed, no other entry is responsible.
-        permit_lines = {denial.permit.line for denial in withdrawn}
-        deny_lines = {denial.deny.line for denial in withdrawn}
-        deciding_changes = switch.lines_at(permit_lines, deny_lines)
-        # The implicit deny has no line. It is the best example, because the author may have overlooked it.
-        example = min(withdrawn or denied, key=lambda denial: denial.deny.line)
-        deny_note = "" if example.deny.line else " (implicit deny)"
-        yield replace(
-            stricter,
-            changes=binding_changes + (deciding_changes or entry_changes),
-            example=describe_packet(example.packets) + deny_note,
-            deny_line=example.deny.line,
-            withdraws_permit=bool(withdrawn),
-        )
+
+def _compare_lists(
+    switch: SwitchChange, before: Port | RoutedInterface, after: Port | RoutedInterface, direction: str
+) -> StricterList | None:
+    """Compare the access lists of an interface in one direction. Return None if no more is denied."""
+    # An interface without a list, or with an undefined list, permits everything.
+    old_entries = switch.old.acls.get(getattr(before, direction), (_PERMIT_ALL,))
+    new_entries = switch.new.acls.get(getattr(after, direction), (_PERMIT_ALL,))
+    binding_changes = switch.lines_setting([before], [after], (direction,))
+    old_lines = [entry.line for entry in old_entries]
+    new_lines = [entry.line for entry in new_entries]
+    entry_changes = switch.lines_at(old_lines, new_lines)
+    stricter = StricterList(
+        interface=before, old=old_entries, new=new_entries, changes=binding_changes + entry_changes
+    )
+    try:
+        denied = list(newly_denied(old_entries, new_entries))
+    except TooComplexError as error:
+        return replace(stricter, limit=str(error))
+    if not denied:
+        return None
+
+    withdrawn = [denial for denial in denied if _is_withdrawn(denial.permit, new_entries)]
+    # If the entries that decide on a withdrawn packet have changed, no other entry is responsible.
+    permit_lines = {denial.permit.line for denial in withdrawn}
+    deny_lines = {denial.deny.line for denial in withdrawn}
+    deciding_changes = switch.lines_at(permit_lines, deny_lines)
+    if deciding_changes:
+        stricter = replace(stricter, changes=binding_changes + deciding_changes)
+
+    # The implicit deny has line number 0. It is the best example, because the author may have overlooked it.
+    candidates = withdrawn or denied
+    first_denial = min(candidates, key=lambda denial: denial.deny.line)
+    example = describe_packet(first_denial.packets)
+    if not first_denial.deny.line:
+        example += " (implicit deny)"
+    return replace(
+        stricter, example=example, deny_line=first_denial.deny.line, withdraws_permit=bool(withdrawn)
+    )
 
 
 def _is_withdrawn(permit: AclEntry, new: Sequence[AclEntry]) -> bool:
@@ -137,13 +148,18 @@ def _is_withdrawn(permit: AclEntry, new: Sequence[AclEntry]) -> bool:
 
 
 def _general_entries(entries: Sequence[AclEntry]) -> Iterator[AclEntry]:
+    """Yield the entries that may match cluster traffic which is not simulated, such as storage traffic."""
     for entry in entries:
         is_multicast = bool(entry.destination) and ip_network(entry.destination, strict=False).is_multicast
-        if not (is_multicast or entry.protocol in {"udp", "igmp"} or _is_unrelated_tcp(entry)):
+        is_simulated = is_multicast or entry.protocol in {"udp", "igmp"}
+        if not is_simulated and not _is_unrelated_tcp(entry):
             yield entry
 
 
 def _is_unrelated_tcp(entry: AclEntry) -> bool:
-    first, _, last = entry.destination_ports.partition("-")
-    is_one_port = entry.protocol == "tcp" and first.isdecimal() and last in {"", first}
-    return is_one_port and int(first) not in CLUSTER_TCP_PORTS
+    """Return whether an entry matches a single TCP port, which no cluster service uses."""
+    if entry.protocol != "tcp":
+        return False
+    first_port, _, last_port = entry.destination_ports.partition("-")
+    is_one_port = first_port.isdecimal() and last_port in {"", first_port}
+    return is_one_port and int(first_port) not in CLUSTER_TCP_PORTS

@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from difflib import SequenceMatcher
 from functools import cached_property
 
+from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.draft.redaction import redacted_lines
 from multicast_harness._internal.ingest.outputs.base.text import Line
@@ -31,6 +32,14 @@ _LABEL = re.compile(
     r"(?:(?:interfaces|vlans) \S+(?: unit \S+)? |vlan |lag |port-channel |snmp-server |system )?"
     r"(?:description|(?:port-|host-?|sys|switch)?name|comment)[ =]"
 )
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _FileEdits:
+    """The numbers of the lines that the other version of a file lacks, and the redacted text of all lines."""
+
+    numbers: set[int]
+    texts: Mapping[int, str]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -70,6 +79,14 @@ class SwitchChange:
         """The interface of each address after the change."""
         return self.old_addresses if self.new is self.old else addresses(self.new)
 
+    def old_lag_or_port(self, port: Port) -> Port:
+        """Return the LAG that a port belongs to before the change, or else the port itself."""
+        return self.old_ports.get(port.lag, port)
+
+    def new_lag_or_port(self, port: Port) -> Port:
+        """Return the LAG that a port belongs to after the change, or else the port itself."""
+        return self.new_ports.get(port.lag, port)
+
     def usage(self, port: str) -> Usage:
         """Return whether a device is connected to a port before the change.
 
@@ -97,9 +114,10 @@ class SwitchChange:
     def lines_at(self, old: Iterable[int], new: Iterable[int]) -> list[SettingChange]:
         """Return the changes that are at the given line numbers of the old and of the new file."""
         changes: list[SettingChange] = []
-        for is_removed, numbers in ((False, new), (True, old)):
-            for number in sorted(numbers):
-                changes += self._by_line.get((is_removed, number), ())
+        for number in sorted(new):
+            changes += self._by_line.get(("new", number), ())
+        for number in sorted(old):
+            changes += self._by_line.get(("old", number), ())
         return changes
 
     def lines_about(self, *subjects: str) -> list[SettingChange]:
@@ -109,24 +127,25 @@ class SwitchChange:
             changes += self._by_subject.get(subject, ())
         return changes
 
+    def lines_about_vlans(self, vlans: Iterable[int]) -> list[SettingChange]:
+        """Return the changed lines that configure any of the given VLANs."""
+        subjects = [vlan_subject(vlan) for vlan in vlans]
+        return self.lines_about(*subjects)
+
     def lines_removing(self, port: str, vlans: Collection[int]) -> list[SettingChange]:
         """Return the removed lines that made a port a member of any of the given VLANs.
 
         A port's VLAN list can consist of many lines, of which the parsers record only the last.
         """
-        vlan_subjects = set(map(vlan_subject, vlans))
-        vlan_names = {self.old.vlans[vlan].name for vlan in vlans if vlan in self.old.vlans}
+        vlan_subjects = {vlan_subject(vlan) for vlan in vlans}
+        declared_vlans = [self.old.vlans[vlan] for vlan in vlans if vlan in self.old.vlans]
+        vlan_names = {vlan.name for vlan in declared_vlans}
         removed = []
         for change in self.lines_about(port):
             if change.kind != "removed":
                 continue
-            # The line is either in the block of a VLAN, or ends with the name of a VLAN or a list of IDs.
-            text = change.setting.clause.text
-            last_word = text.rpartition(" ")[2]
-            listed = listed_vlans(last_word) or ()
-            lists_vlan = last_word in vlan_names or any(vlan in vlans for vlan in listed)
-            is_under_vlan = not vlan_subjects.isdisjoint(change.setting.subjects)
-            if is_under_vlan or (lists_vlan and "vlan" in text):
+            is_under_vlan = any(subject in vlan_subjects for subject in change.setting.subjects)
+            if is_under_vlan or _lists_any_vlan(change.setting.clause.text, vlans, vlan_names):
                 removed.append(change)
         return removed
 
@@ -136,7 +155,8 @@ class SwitchChange:
         kinds = [version.kind for version in versions]
         if kinds != ["removed", "added"]:
             return None
-        return versions[1]
+        _, added = versions
+        return added
 
     def culprits(self, changes: Sequence[SettingChange]) -> tuple[Culprit, ...]:
         """Convert changes to responsible lines. A line that replaces another is reported once, as changed.
@@ -149,15 +169,20 @@ class SwitchChange:
 
         by_place: dict[tuple[str, int], Culprit] = {}
         for change in changes:
-            replacement = self.replacement(change)
-            cited = replacement or change
-            kind = change.kind if replacement is None else "changed"
-            culprit = Culprit(
-                file=cited.setting.file, line=cited.setting.line.number, change=kind, text=cited.text
-            )
-            culprit = self._edited_header(culprit) or culprit
+            culprit = self._culprit(change)
             by_place.setdefault((culprit.file, culprit.line), culprit)
         return tuple(by_place.values())
+
+    def _culprit(self, change: SettingChange) -> Culprit:
+        """Return the line to cite for a change: its own line, its replacement, or the header of its block."""
+        kind = change.kind
+        replacement = self.replacement(change)
+        if replacement is not None:
+            change, kind = replacement, "changed"
+        setting = change.setting
+        culprit = Culprit(file=setting.file, line=setting.line.number, change=kind, text=change.text)
+        header = self._edited_header(culprit)
+        return culprit if header is None else header
 
     def _global_changes(self) -> list[SettingChange]:
         """Return the changes to stored settings that belong to no port or VLAN."""
@@ -175,44 +200,60 @@ class SwitchChange:
 
         The meaning of a line also changes with the interface range or the name that opens its block.
         """
-        edited_numbers, texts = self._edited_lines[culprit.file]
-        upwards = range(culprit.line, max(0, culprit.line - _MAX_BLOCK_LINES), -1)
-        nearest_edited = next((number for number in upwards if number in edited_numbers), culprit.line)
-        if nearest_edited == culprit.line or not _HEADER.match(texts[nearest_edited]):
+        edits = self._edits[culprit.file]
+        if culprit.line in edits.numbers:
             return None
-        return replace(culprit, line=nearest_edited, change="changed", text=quote(texts[nearest_edited]))
+        first_line = max(1, culprit.line - _MAX_BLOCK_LINES + 1)
+        edited_above = [number for number in range(first_line, culprit.line) if number in edits.numbers]
+        if not edited_above:
+            return None
+        nearest = max(edited_above)
+        text = edits.texts[nearest]
+        if not _HEADER.match(text):
+            return None
+        return replace(culprit, line=nearest, change="changed", text=quote(text))
 
     @cached_property
-    def _edited_lines(self) -> dict[str, tuple[set[int], dict[int, str]]]:
-        """Maps both files to the numbers of the lines that the other file lacks, and to their quoted text."""
+    def _edits(self) -> dict[str, _FileEdits]:
+        """The edited lines of the old and of the new file, by the name of the file."""
         old, new = self.pair.old.ledger, self.pair.new.ledger
         old_edited, new_edited = _unmatched(old.lines, new.lines)
         # The best alignment of all lines can skip a header that is unchanged among the headers.
-        old_headers = [line for line in old.lines if _HEADER.match(line.text)]
-        new_headers = [line for line in new.lines if _HEADER.match(line.text)]
-        old_edited_headers, new_edited_headers = _unmatched(old_headers, new_headers)
-        old_edited -= {line.number for line in old_headers} - old_edited_headers
-        new_edited -= {line.number for line in new_headers} - new_edited_headers
-        return {old.source: (old_edited, redacted_lines(old)), new.source: (new_edited, redacted_lines(new))}
+        old_unchanged_headers, new_unchanged_headers = _matched_headers(old.lines, new.lines)
+        return {
+            old.source: _FileEdits(numbers=old_edited - old_unchanged_headers, texts=redacted_lines(old)),
+            new.source: _FileEdits(numbers=new_edited - new_unchanged_headers, texts=redacted_lines(new)),
+        }
 
     def unverified(
         self, changes: Sequence[SettingChange], reason: str, *, is_lost_redundancy: bool = False
     ) -> list[Unverified]:
         """Report changed lines as not evaluated. If there are no changes, the whole file is reported."""
-        whole_file = Unverified(file=self.pair.new.ledger.source, reason=reason)
-        items = [change.unverified(reason) for change in changes] or [whole_file]
+        if changes:
+            items = [change.unverified(reason) for change in changes]
+        else:
+            items = [Unverified(file=self.pair.new.ledger.source, reason=reason)]
         return [replace(item, is_lost_redundancy=is_lost_redundancy) for item in items]
 
+    def assumption(self, changes: Sequence[SettingChange], reason: str) -> Assumption:
+        """Report changed lines as one assumption, which cites the first line, or else the whole file."""
+        first_item = self.unverified(changes, reason)[0]
+        return first_item.out_of_scope()
+
     @cached_property
-    def _by_line(self) -> dict[tuple[bool, int], list[SettingChange]]:
-        index: dict[tuple[bool, int], list[SettingChange]] = {}
+    def _by_line(self) -> dict[tuple[str, int], list[SettingChange]]:
+        """The changes other than names and descriptions, by their file ("old" or "new") and line number."""
+        index: dict[tuple[str, int], list[SettingChange]] = {}
         for change in self.pair.changes:
-            if not _LABEL.match(change.setting.clause.text):
-                index.setdefault((change.kind == "removed", change.setting.line.number), []).append(change)
+            if _LABEL.match(change.setting.clause.text):
+                continue
+            side = "old" if change.kind == "removed" else "new"
+            index.setdefault((side, change.setting.line.number), []).append(change)
         return index
 
     @cached_property
     def _by_subject(self) -> dict[str, list[SettingChange]]:
+        """The changed settings of each port or VLAN. A renamed port is listed under its old name."""
         index: dict[str, list[SettingChange]] = {}
         for change in filter(is_setting, self.pair.changes):
             for subject in change.setting.subjects:
@@ -222,6 +263,7 @@ class SwitchChange:
 
     @cached_property
     def _by_statement(self) -> dict[tuple[str, ...], list[SettingChange]]:
+        """The changes, grouped by their statements without the values."""
         index: dict[tuple[str, ...], list[SettingChange]] = {}
         for change in self.pair.changes:
             index.setdefault(_statement(change), []).append(change)
@@ -231,7 +273,20 @@ class SwitchChange:
 def is_setting(change: SettingChange) -> bool:
     """Return whether a changed line does more than open a block or set a name or a description."""
     text = change.setting.clause.text
-    return not (_LABEL.match(text) or text.startswith("interface "))
+    is_label = _LABEL.match(text) is not None
+    opens_block = text.startswith("interface ")
+    return not is_label and not opens_block
+
+
+def _lists_any_vlan(statement: str, vlan_ids: Collection[int], vlan_names: Collection[str]) -> bool:
+    """Return whether a VLAN statement ends with one of the names, or with a list that has one of the IDs."""
+    if "vlan" not in statement:
+        return False
+    _, _, last_word = statement.rpartition(" ")
+    if last_word in vlan_names:
+        return True
+    listed_ids = listed_vlans(last_word) or ()
+    return any(vlan in vlan_ids for vlan in listed_ids)
 
 
 def _line_numbers(items: Iterable[Configured], keys: Collection[str]) -> set[int]:
@@ -254,6 +309,16 @@ def _unmatched(old: Sequence[Line], new: Sequence[Line]) -> tuple[set[int], set[
             removed.update(line.number for line in old[old_start:old_end] if line.text.strip())
             added.update(line.number for line in new[new_start:new_end] if line.text.strip())
     return removed, added
+
+
+def _matched_headers(old: Sequence[Line], new: Sequence[Line]) -> tuple[set[int], set[int]]:
+    """Align only the lines that open a block, and return the numbers of the matched lines of each side."""
+    old_headers = [line for line in old if _HEADER.match(line.text)]
+    new_headers = [line for line in new if _HEADER.match(line.text)]
+    old_numbers = {line.number for line in old_headers}
+    new_numbers = {line.number for line in new_headers}
+    removed, added = _unmatched(old_headers, new_headers)
+    return old_numbers - removed, new_numbers - added
 
 
 def _statement(change: SettingChange) -> tuple[str, ...]:

@@ -28,7 +28,7 @@ from multicast_harness._internal.workflows.change_check.switches.port_settings i
     port_findings,
     spare_port_assumptions,
 )
-from multicast_harness._internal.workflows.change_check.switches.reachability import Reachability
+from multicast_harness._internal.workflows.change_check.switches.reachability import Reachability, Removal
 from multicast_harness._internal.workflows.change_check.switches.routed_interfaces import (
     is_shared_address,
     routed_findings,
@@ -92,20 +92,27 @@ class SwitchComparison:
 
         ``has_workload`` is true if the cluster's real traffic was simulated conclusively.
         """
-        removals, vlan = self._reachability.removals, self._inventory.only_vlan
-        if vlan is not None:
-            removals = tuple(replace(removal, vlans=(vlan,)) for removal in removals if vlan in removal.vlans)
-        yield from loss_findings(removals, self._switches)
+        yield from loss_findings(self._selected_removals(), self._switches)
         yield from self._lags.mtu_findings()
         for switch in self._switches.values():
             if switch.pair.old is switch.pair.new:
                 continue
-            if switch.old != switch.new or any(change.setting.is_stored for change in switch.pair.changes):
+            has_stored_changes = any(change.setting.is_stored for change in switch.pair.changes)
+            if has_stored_changes or switch.old != switch.new:
                 yield from self._stored_setting_findings(switch, has_workload=has_workload)
             yield from spare_port_assumptions(switch)
             yield from routeros_firewall_findings(switch)
             yield from login_findings(switch.pair)
             yield from UnstoredSettings(switch, lambda: self._underlay).findings()
+
+    def _selected_removals(self) -> Iterator[Removal]:
+        """Yield the removals. If only one VLAN is checked, they are restricted to that VLAN."""
+        only_vlan = self._inventory.only_vlan
+        for removal in self._reachability.removals:
+            if only_vlan is None:
+                yield removal
+            elif only_vlan in removal.vlans:
+                yield replace(removal, vlans=(only_vlan,))
 
     def _stored_setting_findings(self, switch: SwitchChange, *, has_workload: bool) -> Iterator[Finding]:
         """Yield the findings for the settings that the device model of one switch stores."""
@@ -119,14 +126,23 @@ class SwitchComparison:
 
     def _propagated_deletions(self, switch: SwitchChange) -> Iterator[Finding]:
         """Report the deleted VLANs that other switches use without declaring them, as VTP clients do."""
-        others = [other.new for other in self._switches.values() if other is not switch]
-        for vlan in switch.old.vlans.keys() - switch.pair.new.device.vlans.keys():
-            is_learned = any(vlan in other.named and other.has_vlan(vlan) is None for other in others)
-            if is_learned and switch.old.lists_vlans is None:
+        if switch.old.lists_vlans is not None:
+            return  # The VLANs are known to be local to the switch, as in the VTP mode "transparent".
+        deleted_vlans = switch.old.vlans.keys() - switch.pair.new.device.vlans.keys()
+        for vlan in deleted_vlans:
+            if self._may_be_learned_from(switch, vlan):
                 changes = switch.lines_setting([switch.old.vlans[vlan]], [], ("vlan",))
-                yield from switch.unverified(
-                    changes, f"other switches may learn VLAN {vlan} from this switch"
-                )
+                reason = f"other switches may learn VLAN {vlan} from this switch"
+                yield from switch.unverified(changes, reason)
+
+    def _may_be_learned_from(self, source: SwitchChange, vlan: int) -> bool:
+        """Return whether another switch uses a VLAN, although its configuration does not show the VLAN."""
+        for switch in self._switches.values():
+            if switch is source:
+                continue
+            if vlan in switch.new.named and switch.new.has_vlan(vlan) is None:
+                return True
+        return False
 
     def new_switch_findings(self, added: Iterable[Configuration]) -> Iterator[Finding]:
         """Yield a finding for each new switch, which is unverified if the switch could disturb the others."""
@@ -144,8 +160,9 @@ class SwitchComparison:
         for address, interface in addresses(device).items():
             if address in self._addresses and not is_shared_address(interface):
                 return "has an address that is in use"
-        vlans = self._inventory.active_vlans & {DEFAULT_VLAN, *device.named, *device.vlans}
-        if any(vlan_settings(device, vlan).get("querier") for vlan in vlans):
+        device_vlans = {DEFAULT_VLAN, *device.named, *device.vlans}
+        shared_vlans = self._inventory.active_vlans & device_vlans
+        if any(vlan_settings(device, vlan).get("querier") for vlan in shared_vlans):
             return "has a querier"
         if WHOLE_SWITCH in silent_scopes(switch):
             return "turns off its spanning tree, which allows a loop"
@@ -197,7 +214,10 @@ def _link_ports(draft: Draft) -> dict[str, set[End]]:
     """Return the known ports that lead from one device to another, by the names of the two devices."""
     ports: dict[str, set[End]] = {}
     for link in draft.links:
-        for (switch, port), (neighbour, _) in (link.ends, link.ends[::-1]):
+        first, second = link.ends
+        for near_end, far_end in ((first, second), (second, first)):
+            switch, port = near_end
+            neighbour, _ = far_end
             ports_to_neighbour = ports.setdefault(f"{switch} {neighbour}", set())
             if port:
                 ports_to_neighbour.add((switch, port))
@@ -205,6 +225,7 @@ def _link_ports(draft: Draft) -> dict[str, set[End]]:
 
 
 def _platform(switch: SwitchChange) -> Iterator[Finding]:
+    """Report another platform as unverified, and another release or model as an assumption."""
     old, new, file = switch.old, switch.new, switch.pair.new.ledger.source
     if old.platform != new.platform:
         yield from switch.unverified([], f"the platform changes from {old.platform} to {new.platform}")

@@ -90,7 +90,8 @@ class Fabric:
         exists = device.has_vlan(vlan)
         if exists is not None:
             return exists
-        return vlan in self._known_vlans or not device.vlans
+        declares_no_vlans = not device.vlans
+        return vlan in self._known_vlans or declares_no_vlans
 
     def segment(self, end: End, tag: Tag) -> BridgeSegment | None:
         """Return the segment that a port exchanges frames with, or None if the port drops such frames."""
@@ -120,18 +121,26 @@ class Fabric:
 
     def domain(self, segment: BridgeSegment) -> frozenset[BridgeSegment]:
         """Return the segments that form one broadcast domain with a segment."""
-        if segment not in self._domains:
-            members, pending = {segment}, [segment]
-            while pending:
-                joined = set(self._neighbours(pending.pop())) - members
-                members |= joined
-                pending += joined
-            self._domains.update(dict.fromkeys(members, frozenset(members)))
-        return self._domains[segment]
+        if segment in self._domains:
+            return self._domains[segment]
+        members = {segment}
+        pending = [segment]
+        while pending:
+            for neighbour in self._neighbours(pending.pop()):
+                if neighbour not in members:
+                    members.add(neighbour)
+                    pending.append(neighbour)
+        domain = frozenset(members)
+        for member in domain:
+            self._domains[member] = domain
+        return domain
 
     def _neighbours(self, segment: BridgeSegment) -> Iterator[BridgeSegment]:
-        ends = self._link_ends.get(segment.switch, ())
-        return filter(None, (self.far_segment(end, segment) for end in ends))
+        """Yield the segments that one link joins to a segment."""
+        for end in self._link_ends.get(segment.switch, ()):
+            neighbour = self.far_segment(end, segment)
+            if neighbour is not None:
+                yield neighbour
 
 
 def switched_vlan(device: Device, interface: RoutedInterface) -> int | None:
@@ -141,7 +150,8 @@ def switched_vlan(device: Device, interface: RoutedInterface) -> int | None:
     """
     if interface.parent in device.bridges:
         return interface.vlan or 1  # a bridge without VLAN filtering has its untagged frames in VLAN 1
-    return None if interface.parent else interface.vlan
+    is_subinterface = bool(interface.parent)
+    return None if is_subinterface else interface.vlan
 
 
 def is_enabled(ports: Mapping[str, Port], name: str) -> bool:
@@ -149,9 +159,10 @@ def is_enabled(ports: Mapping[str, Port], name: str) -> bool:
     port = ports.get(name)
     if port is None or port.is_down:
         return False
-    return not port.members or any(
-        member not in ports or not ports[member].is_down for member in port.members
-    )
+    if not port.members:
+        return True
+    disabled_members = [member for member in port.members if member in ports and ports[member].is_down]
+    return len(disabled_members) < len(port.members)
 
 
 def addresses(device: Device) -> dict[str, RoutedInterface]:
@@ -177,8 +188,12 @@ def _address_key(address: str, interface: RoutedInterface) -> str:
     host = address.partition("/")[0].lower()
     with suppress(ValueError):  # a keyword such as "dhcp"
         host = str(ip_address(host))
-    if host.isalpha() or host.startswith("fe80:"):
-        return f"{host} in VLAN {interface.vlan}" if interface.vlan else f"{host} on {interface.name}"
+    is_keyword = host.isalpha()
+    is_link_local = host.startswith("fe80:")
+    if is_keyword or is_link_local:
+        if interface.vlan:
+            return f"{host} in VLAN {interface.vlan}"
+        return f"{host} on {interface.name}"
     if interface.vrf:
         return f"{host} in VRF {interface.vrf}"
     return host

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from multicast_harness._internal.ingest.configs.base.classify import defined_names, login_filter, rule_for
+from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
 from multicast_harness._internal.ingest.configs.base.line_rules import Effect
 from multicast_harness._internal.ingest.configs.base.logins import (
     FULL_RIGHTS,
@@ -26,11 +27,13 @@ from multicast_harness._internal.workflows.change_check.pairing import DevicePai
 _REASON = "this access list restricts logins to the switch, so administrators may be locked out"
 _SETTING_REASON = "this setting controls logins to the switch, so administrators may be locked out"
 _CLASS_REASON = "this login class is not defined, so Junos rejects the commit"
+_ACTIONS = {Effect.ENABLES: "permit", Effect.RESTRICTS: "deny"}
 
 
 def login_findings(pair: DevicePair) -> Iterator[Unverified]:
     """Yield the changes after which a login that works now may be rejected."""
-    yield from dict.fromkeys((*_setting_findings(pair), *_rights_findings(pair), *_filter_findings(pair)))
+    findings = [*_setting_findings(pair), *_rights_findings(pair), *_filter_findings(pair)]
+    yield from dict.fromkeys(findings)  # without duplicates
 
 
 def _setting_findings(pair: DevicePair) -> Iterator[Unverified]:
@@ -38,25 +41,31 @@ def _setting_findings(pair: DevicePair) -> Iterator[Unverified]:
     before, after = _login_settings(pair.old), _login_settings(pair.new)
     for role in LoginRole:
         old, new = before[role], after[role]
-        added = [number for key, number in new.items() if key not in old]
-        removed = [number for key, number in old.items() if key not in new]
-        # One remaining account or authentication server is enough to repair the others.
-        is_last_removed = len(removed) == len(old)
-        if role is LoginRole.RESTRICTION or (role is LoginRole.METHOD and added):
-            for number in added:
+        added_lines = [number for key, number in new.items() if key not in old]
+        removed_lines = [number for key, number in old.items() if key not in new]
+        # A new method is reported instead of the method that it replaces.
+        has_new_method = role is LoginRole.METHOD and bool(added_lines)
+        if role is LoginRole.RESTRICTION or has_new_method:
+            for number in added_lines:
                 yield _finding(pair.new, number, "added", _SETTING_REASON)
-        elif role in {LoginRole.METHOD, LoginRole.SERVICE} or is_last_removed:
-            for number in removed:
+            continue
+
+        is_each_needed = role in {LoginRole.METHOD, LoginRole.SERVICE}
+        # One remaining account or authentication server is enough to repair the others.
+        are_all_removed = len(removed_lines) == len(old)
+        if is_each_needed or are_all_removed:
+            for number in removed_lines:
                 yield _finding(pair.old, number, "removed", _SETTING_REASON)
 
 
 def _login_settings(configuration: Configuration) -> dict[LoginRole, dict[str, int]]:
     """Return the first line number of each login setting, by role."""
-    ledger = configuration.ledger
     settings: dict[LoginRole, dict[str, int]] = {role: {} for role in LoginRole}
-    for line in ledger.lines:
-        for role, key in filter(None, map(login_setting, ledger.clauses(line))):
-            settings[role].setdefault(key, line.number)
+    for number, clause in _numbered_clauses(configuration):
+        setting = login_setting(clause)
+        if setting is not None:
+            role, key = setting
+            settings[role].setdefault(key, number)
     return settings
 
 
@@ -74,8 +83,9 @@ def _rights_findings(pair: DevicePair) -> Iterator[Unverified]:
                 yield _finding(pair.new, line_number, "added", _CLASS_REASON)
             elif may_be_lower:
                 yield _finding(pair.new, line_number, "added", _SETTING_REASON)
-        if new_rights.keys() <= old_rights.keys():
-            # The account gains no right that could replace a removed one.
+        # A new right may replace a removed one, and has been evaluated above.
+        gains_right = any(right not in old_rights for right in new_rights)
+        if not gains_right:
             for right, line_number in old_rights.items():
                 if right not in new_rights:
                     yield _finding(pair.old, line_number, "removed", _SETTING_REASON)
@@ -83,56 +93,72 @@ def _rights_findings(pair: DevicePair) -> Iterator[Unverified]:
 
 def _rights(configuration: Configuration) -> dict[str, dict[str, int]]:
     """Return the line number of each privilege level, role or login class, by account."""
-    ledger = configuration.ledger
     rights: dict[str, dict[str, int]] = {}
-    for line in ledger.lines:
-        for name, right in filter(None, map(account_rights, ledger.clauses(line))):
-            rights.setdefault(name, {})[right] = line.number
+    for number, clause in _numbered_clauses(configuration):
+        assignment = account_rights(clause)
+        if assignment is not None:
+            account, right = assignment
+            rights.setdefault(account, {})[right] = number
     return rights
 
 
 def _classes(configuration: Configuration) -> frozenset[str]:
     """Return the login classes that Junos predefines or the configuration defines."""
     classes = set(PREDEFINED_CLASSES)
-    for line in configuration.ledger.lines:
-        classes.update(defined_class(clause) for clause in configuration.ledger.clauses(line))
+    for _, clause in _numbered_clauses(configuration):
+        classes.add(defined_class(clause))
     return frozenset(classes)
 
 
 def _filter_findings(pair: DevicePair) -> Iterator[Unverified]:
     """Yield the permit entries that a login filter loses, and the deny entries that it gains above others."""
-    for name in sorted(_login_filters(pair.old) & _login_filters(pair.new)):
+    lasting_filters = _login_filters(pair.old) & _login_filters(pair.new)
+    for name in sorted(lasting_filters):
         old_entries, new_entries = _entries(pair.old, name), _entries(pair.new, name)
         if new_entries and not old_entries:  # An undefined or empty access list permits everything.
-            yield _finding(pair.new, min(new_entries), "added")
-        last_permit = max((number for number, permits in new_entries.items() if permits), default=0)
-        for line in ignored_lines(pair.old, pair.new):
-            is_permit_entry = old_entries.get(line.number) is True
-            if is_permit_entry:
-                yield _finding(pair.old, line.number, "removed")
-        for line in ignored_lines(pair.new, pair.old):
-            is_deny_entry = new_entries.get(line.number) is False
-            if is_deny_entry and line.number < last_permit:
-                yield _finding(pair.new, line.number, "added")
+            first_line = min(new_entries)
+            yield _finding(pair.new, first_line, "added")
+
+        for removed_line in ignored_lines(pair.old, pair.new):
+            if old_entries.get(removed_line.number) == "permit":
+                yield _finding(pair.old, removed_line.number, "removed")
+
+        # A deny entry below the last permit entry only repeats the implicit deny.
+        permit_lines = [number for number, action in new_entries.items() if action == "permit"]
+        last_permit = max(permit_lines, default=0)
+        for added_line in ignored_lines(pair.new, pair.old):
+            if new_entries.get(added_line.number) == "deny" and added_line.number < last_permit:
+                yield _finding(pair.new, added_line.number, "added")
 
 
 def _login_filters(configuration: Configuration) -> set[str]:
     """Return the names of the access lists that restrict logins."""
     names: set[str] = set()
-    for line in configuration.ledger.lines:
-        names.update(filter(None, map(login_filter, configuration.ledger.clauses(line))))
+    for _, clause in _numbered_clauses(configuration):
+        name = login_filter(clause)
+        if name:
+            names.add(name)
     return names
 
 
-def _entries(configuration: Configuration, name: str) -> dict[int, bool]:
-    """Return whether each entry of an access list permits traffic, by line number."""
-    ledger, entries = configuration.ledger, {}
+def _entries(configuration: Configuration, name: str) -> dict[int, str]:
+    """Return the action of each entry of an access list, "permit" or "deny", by line number."""
+    entries = {}
+    for number, clause in _numbered_clauses(configuration):
+        if name not in defined_names(clause):
+            continue
+        rule = rule_for(clause)
+        if rule is not None and rule.effect in _ACTIONS:
+            entries[number] = _ACTIONS[rule.effect]
+    return entries
+
+
+def _numbered_clauses(configuration: Configuration) -> Iterator[tuple[int, Clause]]:
+    """Yield each statement of a configuration with its line number."""
+    ledger = configuration.ledger
     for line in ledger.lines:
         for clause in ledger.clauses(line):
-            rule = rule_for(clause) if name in defined_names(clause) else None
-            if rule is not None and rule.effect in {Effect.ENABLES, Effect.RESTRICTS}:
-                entries[line.number] = rule.effect is Effect.ENABLES
-    return entries
+            yield line.number, clause
 
 
 def _finding(configuration: Configuration, number: int, change: str, reason: str = _REASON) -> Unverified:

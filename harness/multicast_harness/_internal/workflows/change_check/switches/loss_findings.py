@@ -28,8 +28,6 @@ from multicast_harness._internal.workflows.change_check.switches.reachability im
 from multicast_harness._internal.workflows.change_check.switches.spanning_tree import statements
 
 Finding = ConnectivityLoss | Unverified | Assumption
-_GroupKey = tuple[str, str, str, RemovalOutcome]
-"""The switch, the port, the address and the outcome that the removals of one finding share."""
 _VLAN_KEYS = ("mode", "vlan", "native", "vlans")
 _DOUBTS = {
     RemovalOutcome.UNKNOWN_HOSTS: (
@@ -46,6 +44,15 @@ _DOUBTS = {
 }
 
 
+class _GroupKey(NamedTuple):
+    """The fields that the removals of one finding share."""
+
+    switch: str
+    port: str
+    address: str
+    outcome: RemovalOutcome
+
+
 class _Cause(NamedTuple):
     """The effect of a change as a predicate, and the keys of the settings whose lines are responsible."""
 
@@ -57,16 +64,19 @@ def loss_findings(removals: Iterable[Removal], switches: Mapping[str, SwitchChan
     """Yield one finding for each port, address or switch that a change removes VLANs from."""
     grouped: dict[_GroupKey, list[Removal]] = {}
     for removal in removals:
-        key = removal.switch, removal.port, removal.address, removal.outcome
+        key = _GroupKey(removal.switch, removal.port, removal.address, removal.outcome)
         grouped.setdefault(key, []).append(removal)
 
     yield from _removed_switches(grouped, switches)
-    for (name, port, address, outcome), group in grouped.items():
+    for key, group in grouped.items():
+        if switches[key.switch].pair.is_removed:
+            continue
         # That another link takes over some VLANs is not worth reporting if the port loses other VLANs.
-        is_replaced = outcome in {RemovalOutcome.REDUNDANT, RemovalOutcome.DRAINED}
-        is_lost_too = is_replaced and (name, port, address, RemovalOutcome.LOST) in grouped
-        if not (switches[name].pair.is_removed or is_lost_too):
-            yield from _findings(group, switches)
+        is_replaced = key.outcome in {RemovalOutcome.REDUNDANT, RemovalOutcome.DRAINED}
+        loses_other_vlans = key._replace(outcome=RemovalOutcome.LOST) in grouped
+        if is_replaced and loses_other_vlans:
+            continue
+        yield from _findings(group, switches)
 
 
 def _removed_switches(
@@ -78,8 +88,8 @@ def _removed_switches(
         if file is None:
             continue
         lost: list[Removal] = []
-        for (switch_name, _, _, outcome), group in grouped.items():
-            if switch_name == name and outcome is RemovalOutcome.LOST:
+        for key, group in grouped.items():
+            if key.switch == name and key.outcome is RemovalOutcome.LOST:
                 lost += group
         if lost:
             change = "removed" if file.configurations else "changed"  # An empty file still exists.
@@ -121,22 +131,27 @@ def _findings(removals: Sequence[Removal], switches: Mapping[str, SwitchChange])
     if outcome is RemovalOutcome.RENUMBERED and _keeps_settings(switch, port, vlans[0]):
         return
     reason = f"{reason}; {_DOUBTS[outcome]}"
-    for item in switch.unverified(changes, reason, is_lost_redundancy=outcome is RemovalOutcome.DRAINED):
-        yield item.out_of_scope() if outcome is RemovalOutcome.REDUNDANT else item
+    is_drained = outcome is RemovalOutcome.DRAINED
+    for item in switch.unverified(changes, reason, is_lost_redundancy=is_drained):
+        if outcome is RemovalOutcome.REDUNDANT:
+            yield item.out_of_scope()
+        else:
+            yield item
 
 
 def _keeps_settings(switch: SwitchChange, port: str, vlan: int) -> bool:
     """Return whether the VLAN that a port moves to is new, and configured like the port's old VLAN."""
-    new_port = switch.new_ports[port]
-    new_vlan = untagged_vlan(switch.new_ports.get(new_port.lag, new_port))
+    new_group = switch.new_lag_or_port(switch.new_ports[port])
+    new_vlan = untagged_vlan(new_group)
     if new_vlan is None or not has_same_multicast(switch.old, vlan, switch.new, new_vlan):
         return False
     if not switch.new.has_vlan(new_vlan):
         return False  # the configuration does not show that the VLAN exists
-    vlans_in_use = {untagged_vlan(other) for other in switch.old_ports.values()}
+    vlans_in_use = {untagged_vlan(old_port) for old_port in switch.old_ports.values()}
     if new_vlan == DEFAULT_VLAN or new_vlan in vlans_in_use:
         return False  # two networks merge
-    return _vlan_traits(switch.pair.new, new_vlan) <= _vlan_traits(switch.pair.old, vlan)
+    added_traits = _vlan_traits(switch.pair.new, new_vlan) - _vlan_traits(switch.pair.old, vlan)
+    return not added_traits
 
 
 def _vlan_traits(configuration: Configuration, number: int) -> set[object]:
@@ -147,36 +162,48 @@ def _vlan_traits(configuration: Configuration, number: int) -> set[object]:
         keywords, _, last_word = clause.text.rpartition(" ")
         if vlan_subject(number) in subjects:
             traits.add(clause.text)
-        elif "vlan" in keywords and number in (listed_vlans(last_word) or ()):
-            traits.add(keywords)
+        elif "vlan" in keywords:
+            # A statement such as "ip arp inspection vlan 10,20" is compared without its list.
+            listed = listed_vlans(last_word) or ()
+            if number in listed:
+                traits.add(keywords)
     return traits
 
 
 def _port_cause(switch: SwitchChange, name: str, vlans: Sequence[int]) -> tuple[str, list[SettingChange]]:
     """Return a description of the change to a port, and the lines that make the change."""
     before = switch.old_ports[name]
-    new_port = switch.new_ports.get(name) or Port(name=name, is_down=True)
-    after = switch.new_ports.get(new_port.lag, new_port)  # A port that joins a LAG gets the LAG's settings.
+    new_port = switch.new_ports.get(name)
+    if new_port is None:
+        new_port = Port(name=name, is_down=True)
+    after = switch.new_lag_or_port(new_port)  # A port that joins a LAG gets the LAG's settings.
 
     changes: list[SettingChange] = []
-    is_down = not (is_enabled(switch.new_ports, name) and is_enabled(switch.new_ports, after.name))
-    cause = _whole_port_cause(before, after, is_down=is_down, is_configured=bool(new_port.lines))
+    is_up = is_enabled(switch.new_ports, name) and is_enabled(switch.new_ports, after.name)
+    cause = _whole_port_cause(before, after, is_down=not is_up, is_configured=bool(new_port.lines))
     if cause is None:
         changes = switch.lines_removing(name, set(vlans))
         keys = _vlan_keys(before, after, joins_lag=after is not new_port, has_removed_lines=bool(changes))
         cause = _Cause(_vlan_effect(before, after, vlans), keys=keys)
 
-    old_members = [switch.old_ports[member] for member in before.members if member in switch.old_ports]
-    old_parts = [before, *old_members]
-    part_names = [part.name for part in old_parts]
+    part_names = _with_members(switch, before)
+    old_parts = [switch.old_ports[part] for part in part_names]
     new_parts = [switch.new_ports[part] for part in part_names if part in switch.new_ports]
     changes += switch.lines_setting(old_parts, [after, *new_parts], cause.keys)
 
     # If none of these settings has a changed line, the search widens to the port, and then to its VLANs.
-    changes = changes or switch.lines_about(*part_names)
-    changes = changes or switch.lines_about(*map(vlan_subject, vlans))  # such as a trunk group of the VLAN
+    if not changes:
+        changes = switch.lines_about(*part_names)
+    if not changes:
+        changes = switch.lines_about_vlans(vlans)  # such as a trunk group of the VLAN
     label = f"port {name}" if name[0].isdigit() else name
     return f"{label} on {switch.name} {cause.effect}", changes
+
+
+def _with_members(switch: SwitchChange, port: Port) -> list[str]:
+    """Return the name of a port or LAG, followed by those of its known members before the change."""
+    members = [member for member in port.members if member in switch.old_ports]
+    return [port.name, *members]
 
 
 def _whole_port_cause(before: Port, after: Port, *, is_down: bool, is_configured: bool) -> _Cause | None:
@@ -208,15 +235,23 @@ def _vlan_keys(before: Port, after: Port, *, joins_lag: bool, has_removed_lines:
 
 
 def _vlan_effect(before: Port, after: Port, vlans: Sequence[int]) -> str:
+    """Describe how a port that stays in service loses some VLANs, as the predicate of a sentence."""
     if before.bridge != after.bridge:
         return f"moves to bridge {after.bridge}" if after.bridge else f"leaves bridge {before.bridge}"
     if before.mode == after.mode == "access" and before.vlan != after.vlan:
         return f"moves from VLAN {before.vlan} to VLAN {after.vlan}"
-    removed = [vlan for vlan in vlans if vlan not in member_vlans(after)]
-    effects = [f"no longer carries {format_vlans(removed)}"] if removed else []
-    for vlan, tagging in ((untagged_vlan(before), "tagged"), (untagged_vlan(after), "untagged")):
-        if vlan in vlans and vlan not in removed:
-            effects.append(f"now sends VLAN {vlan} {tagging}")
+
+    effects = []
+    carried_vlans = member_vlans(after)
+    removed = [vlan for vlan in vlans if vlan not in carried_vlans]
+    if removed:
+        effects.append(f"no longer carries {format_vlans(removed)}")
+    retagged = [vlan for vlan in vlans if vlan in carried_vlans]
+    old_untagged, new_untagged = untagged_vlan(before), untagged_vlan(after)
+    if old_untagged in retagged:
+        effects.append(f"now sends VLAN {old_untagged} tagged")
+    if new_untagged in retagged:
+        effects.append(f"now sends VLAN {new_untagged} untagged")
     return " and ".join(effects)
 
 
@@ -224,19 +259,26 @@ def address_cause(
     switch: SwitchChange, address: str, before: RoutedInterface
 ) -> tuple[str, list[SettingChange]]:
     """Return a description of the change to an address of a switch, and the lines that make the change."""
-    # If no interface has the address any more, the interface with the same name shows why.
-    new_interfaces = switch.new.management | switch.new.routed
-    after = switch.new_addresses.get(address) or new_interfaces.get(before.name)
-    keys: Sequence[str] = ("address",)
-    effect = f"loses the address {address}"
-    if after is not None and after.is_down:
-        keys, effect = ("state",), f"goes down, so {address} is unreachable"
+    after = switch.new_addresses.get(address)
+    if after is None:
+        # No interface has the address any more, so the interface with the same name shows why.
+        new_interfaces = switch.new.management | switch.new.routed
+        after = new_interfaces.get(before.name)
+
+    if after is None:
+        cause = _Cause(f"loses the address {address}", keys=("port", "address"))
+    elif after.is_down:
+        cause = _Cause(f"goes down, so {address} is unreachable", keys=("state",))
     elif address in switch.new_addresses:
-        keys, effect = ("port", "address"), f"no longer serves {address} on the same network"
-    elif after is None:
-        keys = ("port", "address")
-    changes = switch.lines_setting([before], filter(None, [after]), keys)
-    return f"{before.name} on {switch.name} {effect}", changes or switch.lines_about(before.subject)
+        cause = _Cause(f"no longer serves {address} on the same network", keys=("port", "address"))
+    else:
+        cause = _Cause(f"loses the address {address}", keys=("address",))
+
+    new_versions = [] if after is None else [after]
+    changes = switch.lines_setting([before], new_versions, cause.keys)
+    if not changes:
+        changes = switch.lines_about(before.subject)
+    return f"{before.name} on {switch.name} {cause.effect}", changes
 
 
 def _vlan_cause(switch: SwitchChange, vlans: Sequence[int]) -> tuple[str, list[SettingChange]]:
@@ -244,26 +286,36 @@ def _vlan_cause(switch: SwitchChange, vlans: Sequence[int]) -> tuple[str, list[S
     before = [switch.old.vlans[number] for number in vlans if number in switch.old.vlans]
     after = [switch.new.vlans[number] for number in vlans if number in switch.new.vlans]
     is_suspended = any("state" in vlan.lines for vlan in after)
-    key, verb = ("state", "suspends") if is_suspended else ("vlan", "no longer has")
-    changes = switch.lines_setting(before, after, (key,))
-    changes = changes or switch.lines_about(*map(vlan_subject, vlans))
-    changes = changes or switch.lines_setting([switch.old], [switch.new], ("lists_vlans",))
-    return f"{switch.name} {verb} {format_vlans(vlans)}", changes
+    if is_suspended:
+        cause = _Cause(f"suspends {format_vlans(vlans)}", keys=("state",))
+    else:
+        cause = _Cause(f"no longer has {format_vlans(vlans)}", keys=("vlan",))
+
+    changes = switch.lines_setting(before, after, cause.keys)
+    # If that setting has no changed line, the search widens to the VLANs, and then to the whole switch.
+    if not changes:
+        changes = switch.lines_about_vlans(vlans)
+    if not changes:
+        changes = switch.lines_setting([switch.old], [switch.new], ("lists_vlans",))
+    return f"{switch.name} {cause.effect}", changes
 
 
 def _labels(removals: Sequence[Removal], switches: Mapping[str, SwitchChange]) -> tuple[str, ...]:
     """Return the distinct names of the endpoints that some removals cut off."""
-    endpoints: dict[Endpoint, None] = {}
+    endpoints: list[Endpoint] = []
     for removal in removals:
-        endpoints.update(dict.fromkeys(removal.cut_off))
-    labels = [_label(endpoint, switches[endpoint.switch]) for endpoint in endpoints]
+        endpoints += removal.cut_off
+    distinct_endpoints = dict.fromkeys(endpoints)
+    labels = [_label(endpoint, switches[endpoint.switch]) for endpoint in distinct_endpoints]
+    # The endpoints of a trunk differ only in their tags, and so have the same label.
     return tuple(dict.fromkeys(labels))
 
 
 def _label(endpoint: Endpoint, switch: SwitchChange) -> str:
     """Return the name of an endpoint: its description and its port, or its address."""
     if not endpoint.port:
-        return f"{endpoint.address or 'VXLAN'} on {switch.name}"
+        name = endpoint.address or "VXLAN"
+        return f"{name} on {switch.name}"
     description = quote(redact(switch.old_ports[endpoint.port].description))
     location = f"{switch.name}:{endpoint.port}"
     return f"{description} ({location})" if description else location

@@ -70,7 +70,8 @@ def multicast_settings(device: Device, vlan: int) -> dict[str, object]:
         if interface.vlan != vlan:
             continue
         values = {field.name: getattr(interface, field.name) for field in fields(interface)}
-        for key, value in (values | interface.settings).items():
+        values.update(interface.settings)
+        for key, value in values.items():
             if key not in _NOT_MULTICAST:
                 settings[f"interface.{key}"] = value
         if interface.is_mld_querier:
@@ -79,27 +80,39 @@ def multicast_settings(device: Device, vlan: int) -> dict[str, object]:
 
 
 def _group_settings(groups: Groups, vlan: int) -> Iterator[tuple[str, object]]:
+    """Yield the dotted name and the value of each snooping and querier setting that applies to a VLAN."""
     for name, feature in (("snooping", groups.snooping), ("querier", groups.querier)):
-        of_vlan = feature.vlans.get(vlan, Feature())
+        vlan_feature = feature.vlans.get(vlan, Feature())
         yield f"{name}.global", feature.state
-        yield f"{name}.state", of_vlan.state
-        yield from ((f"{name}.{key}", value) for key, value in (feature.settings | of_vlan.settings).items())
-    static = sorted(
-        (entry.group, entry.ports) for entry in groups.static_groups if entry.vlan in {vlan, None}
-    )
-    yield "snooping.static_groups", tuple(static)
+        yield f"{name}.state", vlan_feature.state
+        settings = feature.settings | vlan_feature.settings  # The VLAN overrides the global settings.
+        for key, value in settings.items():
+            yield f"{name}.{key}", value
+
+    entries = [entry for entry in groups.static_groups if entry.vlan is None or entry.vlan == vlan]
+    static_groups = [(entry.group, entry.ports) for entry in entries]
+    yield "snooping.static_groups", tuple(sorted(static_groups))
+
+
+def _changed_keys(before: Mapping[str, object], after: Mapping[str, object]) -> list[str]:
+    """Return the sorted keys whose values differ. A missing key counts as None."""
+    all_keys = sorted({*before, *after})
+    return [key for key in all_keys if before.get(key) != after.get(key)]
 
 
 def has_same_multicast(old: Device, old_vlan: int, new: Device, new_vlan: int) -> bool:
     """Return whether two VLANs have the same multicast settings, apart from their addresses."""
     before, after = multicast_settings(old, old_vlan), multicast_settings(new, new_vlan)
-    return all(before.get(key) == after.get(key) for key in before | after if not key.endswith(".address"))
+    return all(key.endswith(".address") for key in _changed_keys(before, after))
 
 
 def is_multicast_change(change: SettingChange) -> bool:
     """Return whether a changed line is a stored snooping, querier or PIM setting."""
+    if not change.setting.is_stored:
+        return False
     clause = change.setting.clause
-    return change.setting.is_stored and any(map(_SYNTAX.match, (clause.text, *clause.context[:1])))
+    outermost_block = clause.context[0] if clause.context else ""
+    return bool(_SYNTAX.match(clause.text) or _SYNTAX.match(outermost_block))
 
 
 def multicast_findings(switch: SwitchChange) -> Iterator[Unverified | Assumption]:
@@ -112,7 +125,7 @@ def multicast_findings(switch: SwitchChange) -> Iterator[Unverified | Assumption
                 # The setting is global, so it differs in every VLAN, but is reported only once.
                 if difference.reason in reported:
                     continue
-                changes = list(filter(is_multicast_change, switch.pair.changes))
+                changes = [change for change in switch.pair.changes if is_multicast_change(change)]
             reported.add(difference.reason)
             for item in switch.unverified(changes, difference.reason):
                 if difference.is_assumed:
@@ -125,41 +138,61 @@ def _lines_of(switch: SwitchChange, vlan: int, syntax: str) -> list[SettingChang
     """Return the changed lines that match a pattern, or without one, the multicast settings of a VLAN."""
     if syntax:
         return [change for change in switch.pair.changes if re.search(syntax, change.setting.clause.text)]
-    return list(filter(is_multicast_change, switch.lines_about(vlan_subject(vlan))))
+    vlan_changes = switch.lines_about(vlan_subject(vlan))
+    return [change for change in vlan_changes if is_multicast_change(change)]
 
 
 def _differences(switch: SwitchChange, vlan: int) -> Iterator[_UnsimulatedDifference]:
     """Yield the differences in the settings of a VLAN that are not simulated."""
-    old, new = switch.old, switch.new
-    before, after = multicast_settings(old, vlan), multicast_settings(new, vlan)
+    before, after = multicast_settings(switch.old, vlan), multicast_settings(switch.new, vlan)
     if before == after:
         return
-    endpoints = switch.inventory.endpoints.get(vlan, ())
-    ports = [port for _, port in endpoints]
-    is_behind_trunk = len(ports) == 1 and ports[0].is_trunk
-    if is_behind_trunk and _has_querier(old, vlan):
-        yield _UnsimulatedDifference(
-            f"all hosts of VLAN {vlan} are behind one trunk, so the VLAN cannot be simulated"
-        )
-    is_querier = State.ENABLED in {after["querier.global"], after["querier.state"]}
-    has_query_address = "querier.address" in after or "interface.address" in after
-    changed_keys = [key for key in before | after if before.get(key) != after.get(key)]
-    for key in sorted(changed_keys):
-        name = key.rpartition(".")[2]
-        if name == "router_ports" and str(after.get(key, "")).startswith(str(before.get(key, ""))):
+    if _is_behind_one_trunk(switch, vlan) and _has_querier(switch.old, vlan):
+        reason = f"all hosts of VLAN {vlan} are behind one trunk, so the VLAN cannot be simulated"
+        yield _UnsimulatedDifference(reason)
+
+    for key in _changed_keys(before, after):
+        _, _, name = key.rpartition(".")
+        if name == "router_ports" and _only_adds_ports(before.get(key, ""), after.get(key, "")):
             continue  # an additional router port only receives more traffic
         if name not in _EXERCISED:
-            is_unmodelled = name in UNMODELLED and name not in CONSUMED["snooping"]
-            syntax = UNMODELLED[name].syntax if is_unmodelled else ""
-            reason = f"the simulation does not exercise this setting ({name.replace('_', ' ')})"
-            yield _UnsimulatedDifference(reason, syntax, is_assumed=name in _SPEEDS_UP)
-        elif key == "querier.address" and is_querier and not has_query_address:
-            yield _UnsimulatedDifference(
-                "the querier loses its address and may stop sending queries", needs_input=True
-            )
+            yield _unexercised_setting(name)
+        elif key == "querier.address" and _is_querier_without_address(after):
+            reason = "the querier loses its address and may stop sending queries"
+            yield _UnsimulatedDifference(reason, needs_input=True)
+
+
+def _is_behind_one_trunk(switch: SwitchChange, vlan: int) -> bool:
+    """Return whether a single trunk is the only port that may lead to the hosts of a VLAN."""
+    endpoints = switch.inventory.endpoints.get(vlan, ())
+    ports = [port for _, port in endpoints]
+    return len(ports) == 1 and ports[0].is_trunk
+
+
+def _only_adds_ports(old_ports: object, new_ports: object) -> bool:
+    """Return whether a list of router ports is only extended."""
+    return str(new_ports).startswith(str(old_ports))
+
+
+def _unexercised_setting(name: str) -> _UnsimulatedDifference:
+    """Describe a changed setting that has no effect on the simulated traffic."""
+    is_unmodelled = name in UNMODELLED and name not in CONSUMED["snooping"]
+    syntax = UNMODELLED[name].syntax if is_unmodelled else ""
+    reason = f"the simulation does not exercise this setting ({name.replace('_', ' ')})"
+    return _UnsimulatedDifference(reason, syntax, is_assumed=name in _SPEEDS_UP)
+
+
+def _is_querier_without_address(settings: Mapping[str, object]) -> bool:
+    """Return whether the querier of a VLAN is enabled, but has no source address for its queries."""
+    is_querier = State.ENABLED in {settings["querier.global"], settings["querier.state"]}
+    has_address = "querier.address" in settings or "interface.address" in settings
+    return is_querier and not has_address
 
 
 def _has_querier(device: Device, vlan: int) -> bool:
+    """Return whether a switch has an IGMP or an MLD querier in a VLAN."""
     settings = vlan_settings(device, vlan)
-    mld = settings.get("mld")
-    return bool(settings.get("querier") or (isinstance(mld, Mapping) and mld.get("querier")))
+    if settings.get("querier"):
+        return True
+    mld_settings = settings.get("mld")
+    return isinstance(mld_settings, Mapping) and bool(mld_settings.get("querier"))

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from multicast_harness._internal.ingest.configs.read import Configuration, read
+from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.switchports import switchports
 from multicast_harness._internal.workflows.change_check.pairing import DevicePair, Pairing
 from multicast_harness._internal.workflows.change_check.switches.change import is_setting
@@ -15,15 +16,17 @@ _REMEDY = "include the header or version line that the switch prints with its co
 
 def without_platform_guesses(pairing: Pairing) -> Pairing:
     """Report the changes that depend on a guessed platform as unverified, and exclude them from the check."""
-    devices, findings = [], list(pairing.findings)
+    devices = []
+    findings = list(pairing.findings)
     for pair in pairing.devices:
-        changes = list(filter(is_setting, pair.changes))
-        doubt = _doubt(pair) if changes and pair.old.platform.profile else ""
-        if doubt:
-            findings += [replace(change.unverified(doubt), needs_input=True) for change in changes]
-            devices.append(DevicePair(pair.old, pair.old))
-        else:
+        changes = [change for change in pair.changes if is_setting(change)]
+        is_switch = bool(pair.old.platform.profile)
+        doubt = _doubt(pair) if changes and is_switch else ""
+        if not doubt:
             devices.append(pair)
+            continue
+        findings += [replace(change.unverified(doubt), needs_input=True) for change in changes]
+        devices.append(DevicePair(old=pair.old, new=pair.old))
     return replace(pairing, devices=devices, findings=findings)
 
 
@@ -33,26 +36,30 @@ def _doubt(pair: DevicePair) -> str:
     if pair.old.may_be_unsupported:
         return f"the file may not be for {name}, because many of its statements are unknown; {_REMEDY}"
     changes_multicast = any(map(is_multicast_change, pair.changes))
-    for other in pair.old.other_platforms:
-        old, new = _parse_as(pair.old, other), _parse_as(pair.new, other)
+    for candidate in pair.old.other_platforms:
+        old, new = _parse_as(pair.old, candidate), _parse_as(pair.new, candidate)
         has_other_defaults = changes_multicast and old.platform.profile != pair.old.platform.profile
         if has_other_defaults or _changed_ports(old, new) != _changed_ports(pair.old, pair.new):
-            return f"the file may be for {name} or {other}, on which this change differs; {_REMEDY}"
+            return f"the file may be for {name} or {candidate}, on which this change differs; {_REMEDY}"
     return ""
 
 
 def _parse_as(configuration: Configuration, platform: str) -> Configuration:
+    """Parse the text of a configuration again, as that of another platform."""
     text = "\n".join(line.text for line in configuration.ledger.lines)
     parsed = read(text, platform=platform)
     assert parsed is not None
     return parsed
 
 
-def _changed_ports(old: Configuration, new: Configuration) -> dict[str, object]:
-    """Return both versions of each port that differs, without the sizes that depend on the platform."""
+def _changed_ports(old: Configuration, new: Configuration) -> dict[str, list[Port]]:
+    """Return both versions of each port that differs, without the MTU, which depends on the platform."""
     before, after = switchports(old.device), switchports(new.device)
-    changed: dict[str, object] = {}
+    changed = {}
     for name in before | after:
-        if before.get(name) != after.get(name):
-            changed[name] = [replace(ports[name], mtu=None) for ports in (before, after) if name in ports]
+        old_port, new_port = before.get(name), after.get(name)
+        if old_port == new_port:
+            continue
+        versions = [port for port in (old_port, new_port) if port is not None]
+        changed[name] = [replace(port, mtu=None) for port in versions]
     return changed

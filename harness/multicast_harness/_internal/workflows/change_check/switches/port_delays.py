@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from multicast_harness._internal.ingest.draft.switches.spanning_tree import blocking_time_s
 from multicast_harness._internal.scenario.sections.switch_tree import MIGRATE_TIME_S
@@ -16,6 +17,13 @@ from multicast_harness._internal.workflows.change_check.switches.loss_findings i
 
 _ROUTEROS_PROPERTIES = frozenset({"protocol-mode", "forward-delay", "max-message-age", "edge"})
 _NOT_SIMULATED = "this spanning tree setting is not simulated, because it delays no port by more than 3 s"
+
+
+class _Risk(NamedTuple):
+    """The reason why a port blocks after the change, and the responsible lines."""
+
+    reason: str
+    changes: list[SettingChange]
 
 
 def delay_findings(switch: SwitchChange) -> Iterator[Finding]:
@@ -36,44 +44,54 @@ def delay_findings(switch: SwitchChange) -> Iterator[Finding]:
     if reasons_without_line:
         yield from switch.unverified([], reasons_without_line[0])  # The whole file is reported once.
     for change in switch.lines_at(_tree_lines(switch.old), _tree_lines(switch.new)):
-        if change.setting.is_stored and change not in reasons and not _shares_line(switch, change):
+        if change in reasons or _shares_line(switch, change):
+            continue
+        if change.setting.is_stored:
             yield change.unverified(_NOT_SIMULATED).out_of_scope()
 
 
-def _port_risks(switch: SwitchChange) -> Iterator[tuple[str, list[SettingChange]]]:
-    """Yield the risk of each switch port in use that has one, with the responsible lines."""
+def _port_risks(switch: SwitchChange) -> Iterator[_Risk]:
+    """Yield the risk of each switch port in use that has one."""
     for name, before in switch.old_ports.items():
-        after = switch.new_ports.get(name)
-        if after is None or not is_enabled(switch.new_ports, name) or not switch.usage(name).may_have_host:
+        stays_in_use = is_enabled(switch.new_ports, name) and switch.usage(name).may_have_host
+        is_switch_port = before.mode in {"access", "trunk"}
+        if stays_in_use and is_switch_port and switch.inventory.is_selected(before):
+            risk = _port_risk(switch, before, switch.new_ports[name])
+            if risk is not None:
+                yield risk
+
+
+def _port_risk(switch: SwitchChange, before: Port, after: Port) -> _Risk | None:
+    """Return the first risk of a port's new spanning tree settings, or None if there is none."""
+    for vlans in _vlan_groups(switch, before, after):
+        old = port_tree(switch.old, before, vlans)
+        new = port_tree(switch.new, after, vlans)
+        reason = _reason(switch, before.name, old, new)
+        if not reason:
             continue
-        if before.mode in {"access", "trunk"} and switch.inventory.is_selected(before):
-            reason, changes = _compare(switch, before, after)
-            if reason:
-                yield reason, changes
+        changes_in_lines = switch.lines_at(old.lines.values(), new.lines.values())
+        changes = [change for change in changes_in_lines if not _shares_line(switch, change)]
+        if not changes:
+            changes = switch.lines_about(before.name)
+        return _Risk(reason, changes)
+    return None
 
 
-def _compare(switch: SwitchChange, before: Port, after: Port) -> tuple[str, list[SettingChange]]:
-    """Return the risk of a port's new settings, or an empty string, and the responsible lines."""
-    if switch.old.vlan_trees or switch.new.vlan_trees:
-        vlans = member_vlans(before) & member_vlans(after) & switch.inventory.active_vlans
-    else:
-        vlans = frozenset()
+def _vlan_groups(switch: SwitchChange, before: Port, after: Port) -> Iterator[frozenset[int]]:
+    """Yield the sets of VLANs for which the spanning tree settings of a port are compared."""
+    if not switch.old.vlan_trees and not switch.new.vlan_trees:
+        yield frozenset()  # No VLAN has separate settings, so one comparison covers all of them.
+        return
+    lasting_vlans = member_vlans(before) & member_vlans(after) & switch.inventory.active_vlans
+    yield lasting_vlans
     # A VLAN that gets slower must not be hidden by a VLAN that was already slow.
-    scopes = [vlans]
-    for vlan in vlans:
-        has_changed_tree = switch.old.vlan_trees.get(vlan) != switch.new.vlan_trees.get(vlan)
-        if has_changed_tree:
-            scopes.append(frozenset({vlan}))
-    for scope in scopes:
-        old, new = port_tree(switch.old, before, scope), port_tree(switch.new, after, scope)
-        if reason := _risk(switch, before.name, old, new):
-            changes = switch.lines_at(old.lines.values(), new.lines.values())
-            changes = [change for change in changes if not _shares_line(switch, change)]
-            return reason, changes or switch.lines_about(before.name)
-    return "", []
+    for vlan in lasting_vlans:
+        if switch.old.vlan_trees.get(vlan) != switch.new.vlan_trees.get(vlan):
+            yield frozenset({vlan})
 
 
-def _risk(switch: SwitchChange, name: str, old: PortTree, new: PortTree) -> str:
+def _reason(switch: SwitchChange, name: str, old: PortTree, new: PortTree) -> str:
+    """Return why a port blocks because of its new settings, or an empty string if they are harmless."""
     if new.runs and old.runs and old.protocol is not new.protocol:
         return f"the spanning tree restarts as {new.protocol}, and ports block until it has converged"
     if new.blocks and not old.runs:
@@ -90,15 +108,18 @@ def _risk(switch: SwitchChange, name: str, old: PortTree, new: PortTree) -> str:
 
 
 def _tree_lines(device: Device) -> set[int]:
-    trees = [port.tree for port in (device.ports | device.lags).values()]
+    """Return the numbers of all lines that contain a stored spanning tree setting."""
+    ports = device.ports | device.lags
+    trees = [device.tree, *device.vlan_trees.values()]
+    trees += [port.tree for port in ports.values()]
     trees += [bridge.tree for bridge in device.bridges.values()]
     lines: set[int] = set()
-    for tree in (device.tree, *device.vlan_trees.values(), *trees):
+    for tree in trees:
         lines.update(tree.lines.values())
     return lines
 
 
 def _shares_line(switch: SwitchChange, change: SettingChange) -> bool:
     """Return whether a change is another property in the line of a RouterOS item."""
-    key = change.setting.clause.text.partition("=")[0]
+    key, _, _ = change.setting.clause.text.partition("=")
     return switch.old.platform == "routeros" and key not in _ROUTEROS_PROPERTIES

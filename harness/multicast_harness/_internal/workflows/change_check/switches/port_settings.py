@@ -13,7 +13,7 @@ from typing import NamedTuple
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.ingest.configs.unmodelled import PER_PORT, UNMODELLED
 from multicast_harness._internal.ingest.draft.port_usage import KNOWN_MODES
-from multicast_harness._internal.site.devices import Port, RoutedInterface, vlan_subject
+from multicast_harness._internal.site.devices import Device, Port, RoutedInterface, Vlan, vlan_subject
 from multicast_harness._internal.site.port_flags import PORT_FLAGS
 from multicast_harness._internal.site.port_index import member_vlans
 from multicast_harness._internal.workflows.change_check.inventory import Usage, names_any
@@ -29,8 +29,11 @@ from multicast_harness._internal.workflows.change_check.switches.spanning_tree i
 _MAY_START_DOWN = frozenset({"cisco-nxos", "aos-cx", "netiron", "dell-os9"})
 _MODES = {"switchport mode access": "access", "switchport mode trunk": "trunk", "no switchport": "routed"}
 """The statements that set the mode of a LAG member, which ``Port.mode`` does not store."""
+_MODELLED_MODES = frozenset({*KNOWN_MODES, "general", "hybrid"})
 _RESOLVED = frozenset({"name", "trunk_groups", "native_tagged", "separate_bridge"})
 """The keys of ``Port.settings`` whose effect is contained in a port's bridge and VLAN membership."""
+_MEMBER_FIELDS = {"vlan": "vlan", "native": "native", "vlans": "allowed", "mtu": "mtu"}
+"""The fields in which a member must match its LAG, by their keys in ``Port.lines``."""
 _LAG_KEYS = ("members", "mode", "lacp")
 _BLANK_PORT = "a port that has no description and only default settings is assumed to be unused"
 _SPARE_PORT = "a port that is described as spare or is in a parking VLAN is assumed to be unused"
@@ -51,17 +54,24 @@ def port_findings(switch: SwitchChange, lags: LagChanges, *, has_workload: bool)
     """
     for name, after in switch.new_ports.items():
         before = switch.old_ports.get(name)
-        if before == after and switch.old.acls == switch.new.acls and not switch.lines_about(name):
+        has_same_settings = before == after and switch.old.acls == switch.new.acls
+        if has_same_settings and not switch.lines_about(name):
             continue
         if before is None or not switch.usage(name).may_have_host:
             yield from _unused_port(switch, before, after)
-        elif switch.inventory.is_selected(switch.old_ports.get(before.lag, before)):
+        elif switch.inventory.is_selected(switch.old_lag_or_port(before)):
             yield from _aggregation(switch, before, after, lags)
             if is_enabled(switch.new_ports, name):
                 yield from _enabled_port(switch, before, after, has_workload=has_workload)
     yield from _vlans(switch)
     yield from _diverted_vlans(switch)
-    if switch.old.mlag_domain not in {"", switch.new.mlag_domain}:
+    yield from _mlag_domain(switch)
+
+
+def _mlag_domain(switch: SwitchChange) -> Iterator[Finding]:
+    """Report a switch that leaves its MLAG domain."""
+    old_domain = switch.old.mlag_domain
+    if old_domain and old_domain != switch.new.mlag_domain:
         changes = switch.lines_setting([switch.old], [switch.new], ("mlag_domain",))
         yield from switch.unverified(changes, "the MLAG domain changes")
 
@@ -77,6 +87,7 @@ def _enabled_port(
     yield from _igmp_filter(switch, before, after, has_workload=has_workload)
     yield from _restrictions(switch, before, after)
     yield from _options(switch, before, after)
+    yield from _unusual_mode(switch, before, after)
     yield from _loop(switch, before, after)
 
 
@@ -85,9 +96,11 @@ def spare_port_assumptions(switch: SwitchChange) -> Iterator[Finding]:
     for name, before in switch.old_ports.items():
         if switch.usage(name) is not Usage.SPARE:
             continue
-        changes, after = switch.lines_about(name), switch.new_ports.get(name)
-        if changes or after is None or before != replace(after, description=before.description):
-            yield switch.unverified(changes, _SPARE_PORT)[0].out_of_scope()
+        changes = switch.lines_about(name)
+        after = switch.new_ports.get(name)
+        has_same_settings = after is not None and before == replace(after, description=before.description)
+        if changes or not has_same_settings:
+            yield switch.assumption(changes, _SPARE_PORT)
 
 
 def _lines(switch: SwitchChange, before: Port | None, after: Port, *keys: str) -> list[SettingChange]:
@@ -104,7 +117,7 @@ def _unused_port(switch: SwitchChange, before: Port | None, after: Port) -> Iter
         lost_vlans = member_vlans(before) - member_vlans(after)
         if lost_vlans or not is_up:
             changes = _lines(switch, before, after, "state", "mode", "vlan")
-            yield switch.unverified(changes, _BLANK_PORT)[0].out_of_scope()
+            yield switch.assumption(changes, _BLANK_PORT)
     if not is_up:
         return
 
@@ -119,13 +132,17 @@ def _unused_port(switch: SwitchChange, before: Port | None, after: Port) -> Iter
 def _loop(switch: SwitchChange, before: Port | None, after: Port) -> Iterator[Finding]:
     """Report a link that gains VLANs or comes up, if no spanning tree would block a resulting loop."""
     inventory = switch.inventory
-    if before is not None and (member_vlans(after) <= member_vlans(before) or not inventory.cluster.has_ring):
-        return
-    others = [name for name in inventory.switches if name != switch.name]
-    is_link = (switch.name, after.name) in inventory.link_ports or names_any(after.description, others)
-    # An MLAG pair prevents loops through its peer link by itself.
-    may_loop = is_link and not after.is_peer_link and member_vlans(after)
-    if may_loop and not runs_spanning_tree(switch.pair.new, after.name):
+    if before is not None:
+        # A link that is already in use closes a loop only for an additional VLAN, and only in a ring.
+        gained_vlans = member_vlans(after) - member_vlans(before)
+        if not gained_vlans or not inventory.cluster.has_ring:
+            return
+    if after.is_peer_link:
+        return  # An MLAG pair prevents loops through its peer link by itself.
+    other_switches = [name for name in inventory.switches if name != switch.name]
+    is_known_link = (switch.name, after.name) in inventory.link_ports
+    is_link = is_known_link or names_any(after.description, other_switches)
+    if is_link and member_vlans(after) and not runs_spanning_tree(switch.pair.new, after.name):
         reason = f"{after.name} adds a path between switches without a spanning tree, which may form a loop"
         yield from switch.unverified(_lines(switch, before, after, "state", "mode", "vlans"), reason)
 
@@ -177,9 +194,11 @@ def _standalone_risk(switch: SwitchChange, before: Port, after: Port, lags: LagC
 
 
 def _lacp_rate(switch: SwitchChange, before: Port, after: Port) -> Iterator[Finding]:
-    if (before.lacp_rate, after.lacp_rate) == ("fast", "slow"):
+    """Report a LAG that changes from the fast to the slow LACP rate, and so detects a failure later."""
+    if before.lacp_rate == "fast" and after.lacp_rate == "slow":
+        changes = switch.lines_about(before.name, *before.members)
         reason = f"{before.name} keeps using a silent member link for 90 s instead of 3 s"
-        for item in switch.unverified(switch.lines_about(before.name, *before.members), reason):
+        for item in switch.unverified(changes, reason):
             yield replace(item, needs_input=True)  # A rehearsal includes no silent link.
 
 
@@ -190,62 +209,84 @@ def _differing_from_lag(switch: SwitchChange, name: str) -> list[str]:
         return []
     lag = switch.new.lags[after.lag]
     keys = []
-    added_statements = {
-        change.setting.clause.text for change in switch.lines_about(name) if change.kind == "added"
-    }
-    new_modes = {mode for statement, mode in _MODES.items() if statement in added_statements}
-    if new_modes - {switch.new_ports[lag.name].mode}:
+    lag_mode = switch.new_ports[lag.name].mode
+    if any(mode != lag_mode for mode in _added_modes(switch, name)):
         keys.append("mode")
 
-    # A LAG without an MTU takes that of its members, if they all agree.
-    member_mtus = {switch.new.ports[member].mtu for member in lag.members if member in switch.new.ports}
-    inherits_mtu = lag.mtu is None and len(member_mtus) == 1
-    for key, field in (("vlan", "vlan"), ("native", "native"), ("vlans", "allowed"), ("mtu", "mtu")):
+    for key, field in _MEMBER_FIELDS.items():
         new_value = getattr(after, field)
-        if new_value in {None, ""} or (field == "mtu" and inherits_mtu):
-            continue
-        if new_value not in {getattr(before, field), getattr(lag, field)}:
+        is_configured = new_value not in {None, ""}
+        is_changed = new_value != getattr(before, field)
+        differs_from_lag = new_value != getattr(lag, field)
+        if field == "mtu" and _inherits_mtu(switch.new, lag):
+            differs_from_lag = False
+        if is_configured and is_changed and differs_from_lag:
             keys.append(key)
     return keys
+
+
+def _added_modes(switch: SwitchChange, name: str) -> Iterator[str]:
+    """Yield the modes that the added statements of a port select."""
+    for change in switch.lines_about(name):
+        statement = change.setting.clause.text
+        if change.kind == "added" and statement in _MODES:
+            yield _MODES[statement]
+
+
+def _inherits_mtu(device: Device, lag: Port) -> bool:
+    """Return whether a LAG takes the MTU of its members, because it has none and they all agree."""
+    members = [device.ports[name] for name in lag.members if name in device.ports]
+    member_mtus = {member.mtu for member in members}
+    return lag.mtu is None and len(member_mtus) == 1
 
 
 def lost_enabling(
     switch: SwitchChange, before: Port | RoutedInterface, after: Port | RoutedInterface
 ) -> Iterator[Finding]:
     """Report an interface that loses its ``no shutdown`` on a platform where it may be down by default."""
-    if switch.old.platform in _MAY_START_DOWN and "state" in before.lines.keys() - after.lines.keys():
+    loses_state_line = "state" in before.lines and "state" not in after.lines
+    if loses_state_line and switch.old.platform in _MAY_START_DOWN:
         reason = f"{before.name} is no longer enabled explicitly, and may be shut down by default"
         yield from switch.unverified(switch.lines_setting([before], [], ("state",)), reason)
 
 
 def _mtu(switch: SwitchChange, before: Port, after: Port) -> Iterator[Finding]:
+    """Report a lower MTU as a loss, or as unverified if the decrease is not certain."""
     old_mtu, new_mtu = before.mtu or 0, after.mtu or 0
     if old_mtu == new_mtu:
         return
     changes = _lines(switch, before, after, "mtu")
     was_explicit = "mtu" in before.lines
     is_explicit = "mtu" in after.lines
+    is_lowered = new_mtu < old_mtu
     # The jumbo size may or may not include the header that the platform counts.
     is_below_jumbo = new_mtu < JUMBO - switch.new.header
     may_be_below_jumbo = new_mtu < JUMBO
-    is_lowered = new_mtu < old_mtu
 
     if is_lowered and is_below_jumbo and (was_explicit or is_explicit):
-        group = switch.old_ports.get(before.lag, before)
+        group = switch.old_lag_or_port(before)
+        vlans = member_vlans(group) & switch.inventory.active_vlans
         yield ConnectivityLoss(
             device=switch.name,
             port=group.name,
-            vlans=tuple(sorted(member_vlans(group) & switch.inventory.active_vlans)),
+            vlans=tuple(sorted(vlans)),
             reason=f"the MTU of {group.name} on {switch.name} falls from {old_mtu} to {new_mtu}",
             responsible=switch.culprits(changes),
         )
-    elif (is_lowered and may_be_below_jumbo) or (is_below_jumbo and not was_explicit):
+        return
+
+    may_lose_jumbo_frames = is_lowered and may_be_below_jumbo
+    # Even an apparent increase is a decrease if the real default was larger than the assumed one.
+    may_be_below_default = is_below_jumbo and not was_explicit
+    if may_lose_jumbo_frames or may_be_below_default:
         reason = f"the MTU of {before.name} may decrease, because its default is unknown"
         yield from switch.unverified(changes, reason)
 
 
 def _leads_to_node(switch: SwitchChange, port: Port) -> bool:
-    return (switch.name, port.lag or port.name) in switch.inventory.node_access_ports
+    """Return whether a port, or the LAG that it belongs to, is the access port of a cluster node."""
+    group_name = port.lag or port.name
+    return (switch.name, group_name) in switch.inventory.node_access_ports
 
 
 def _is_filter_simulated(switch: SwitchChange, port: Port, *, has_workload: bool) -> bool:
@@ -288,7 +329,7 @@ def _igmp_filter(switch: SwitchChange, before: Port, after: Port, *, has_workloa
 
 def _restrictions(switch: SwitchChange, before: Port, after: Port) -> Iterator[Finding]:
     """Report a new storm control level, and each changed flag that does not merely lift a restriction."""
-    if after.storm_control not in {None, before.storm_control}:
+    if after.storm_control is not None and after.storm_control != before.storm_control:
         reason = f"the packet rate on {before.name} is unknown, so storm control may drop traffic"
         yield from switch.unverified(_lines(switch, before, after, "storm_control"), reason)
     for flag in PORT_FLAGS:
@@ -306,18 +347,35 @@ def _simulated_filter(switch: SwitchChange, changes: Sequence[SettingChange]) ->
 
 
 def _options(switch: SwitchChange, before: Port, after: Port) -> Iterator[Finding]:
-    """Report the changes to a port that only the parser's free-form settings or an unusual mode show."""
+    """Report the changes to a port that only the parser's free-form settings show."""
     name = before.name
-    changed_keys = {key for key, _ in before.settings.items() ^ after.settings.items()} - _RESOLVED
+    changes = switch.lines_about(name)
+    has_unstored_lines = any(not change.setting.is_stored for change in changes)
+    for key in _changed_options(before, after):
+        if key in UNMODELLED and has_unstored_lines:
+            continue  # The table of effects evaluates such lines.
+        reason = PER_PORT.get(key, f"an unmodelled setting of {name} changes")
+        yield from switch.unverified(changes, reason)
+
+
+def _changed_options(before: Port, after: Port) -> list[str]:
+    """Return the keys of the free-form settings that change, unless their effect is known."""
+    differing_items = before.settings.items() ^ after.settings.items()
+    keys = {key for key, _ in differing_items}
+    keys -= _RESOLVED
     if after.mode == "trunk" and "negotiated_mode" in before.settings:
-        changed_keys.discard("negotiated_mode")  # Fixing a negotiated port as a trunk removes no VLAN.
-    has_unstored_lines = any(not change.setting.is_stored for change in switch.lines_about(name))
-    for key in sorted(changed_keys):
-        if not (key in UNMODELLED and has_unstored_lines):  # the table of effects evaluates such lines
-            reason = PER_PORT.get(key, f"an unmodelled setting of {name} changes")
-            yield from switch.unverified(switch.lines_about(name), reason)
-    modes = {side.ports[name].mode for side in (switch.old, switch.new) if name in side.ports}
-    if len(modes) > 1 and not modes <= {*KNOWN_MODES, "general", "hybrid"}:
+        keys.discard("negotiated_mode")  # Fixing a negotiated port as a trunk removes no VLAN.
+    return sorted(keys)
+
+
+def _unusual_mode(switch: SwitchChange, before: Port, after: Port) -> Iterator[Finding]:
+    """Report a port that changes to or from a mode that is not modelled."""
+    name = before.name
+    if name not in switch.old.ports or name not in switch.new.ports:
+        return
+    old_mode, new_mode = switch.old.ports[name].mode, switch.new.ports[name].mode
+    are_modelled = old_mode in _MODELLED_MODES and new_mode in _MODELLED_MODES
+    if old_mode != new_mode and not are_modelled:
         reason = f"the port mode of {name} is not modelled"
         yield from switch.unverified(_lines(switch, before, after, "mode"), reason)
 
@@ -336,14 +394,24 @@ def _diverted_vlans(switch: SwitchChange) -> Iterator[Finding]:
 
 
 def _vlans(switch: SwitchChange) -> Iterator[Finding]:
-    for number in sorted(switch.inventory.active_vlans & switch.old.vlans.keys() & switch.new.vlans.keys()):
-        before, after = switch.old.vlans[number], switch.new.vlans[number]
-        if after.is_down:
+    """Report the active VLANs that stay enabled, but get another private VLAN type or a lower MTU."""
+    for number in sorted(switch.inventory.active_vlans):
+        before, after = switch.old.vlans.get(number), switch.new.vlans.get(number)
+        if before is None or after is None or after.is_down:
             continue
         if (before.private, before.primary) != (after.private, after.primary):
             reason = f"the private VLAN type of VLAN {number} changes"
-        elif before.mtu != after.mtu and (after.mtu or 0) < min(before.mtu or JUMBO, JUMBO):
+        elif _may_lower_mtu(before, after):
             reason = f"the MTU of VLAN {number} may decrease"
         else:
             continue
         yield from switch.unverified(switch.lines_about(vlan_subject(number)), reason)
+
+
+def _may_lower_mtu(before: Vlan, after: Vlan) -> bool:
+    """Return whether the MTU of a VLAN may decrease. The worst case is assumed for an MTU that is not set."""
+    if before.mtu == after.mtu:
+        return False
+    old_mtu = before.mtu or JUMBO
+    new_mtu = after.mtu or 0
+    return new_mtu < min(old_mtu, JUMBO)

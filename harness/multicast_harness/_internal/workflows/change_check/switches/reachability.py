@@ -8,12 +8,12 @@ in different domains. Names and VLAN IDs do not matter otherwise, so a consisten
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Hashable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from enum import Enum, auto
 from functools import cached_property
 
-from multicast_harness._internal.site.devices import Port, RoutedInterface
+from multicast_harness._internal.site.devices import Device, Port, RoutedInterface
 from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 from multicast_harness._internal.workflows.change_check.inventory import Inventory, Usage
@@ -64,6 +64,7 @@ class Endpoint:
     tag: Tag = None
     address: str = ""
     is_certain: bool = field(default=True, compare=False)
+    """Whether the endpoint is known to be in use. It is false for a port that only may have a host."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -90,7 +91,8 @@ class _Split:
     """The endpoints whose own port or address changes."""
 
     @cached_property
-    def _sizes(self) -> Counter[tuple[_Domain | None, bool]]:
+    def _endpoint_counts(self) -> Counter[tuple[_Domain | None, bool]]:
+        """The number of endpoints by their new domain, and by whether a host is known to be behind them."""
         return Counter((domain, endpoint.is_certain) for endpoint, domain in self.domains.items())
 
     def outcome_for(self, endpoint: Endpoint) -> RemovalOutcome | None:
@@ -99,18 +101,18 @@ class _Split:
         A detached peer does not count for an endpoint that stays attached, because it is reported separately.
         """
         own_domain = self.domains[endpoint]
-        # The peers are counted by their new domain, and by whether a host is known to be behind them.
-        peers = self._sizes - Counter({(own_domain, endpoint.is_certain): 1})
-        lost_certainties = []
-        for domain, is_certain in peers:
-            is_elsewhere = domain is not None and domain != own_domain
-            if own_domain is None or is_elsewhere:
-                lost_certainties.append(is_certain)
-        if not lost_certainties:
-            return None
-        if endpoint.is_certain and any(lost_certainties):
-            return RemovalOutcome.LOST
-        return RemovalOutcome.UNKNOWN_HOSTS
+        is_detached = own_domain is None
+        itself = Counter({(own_domain, endpoint.is_certain): 1})
+        peers = self._endpoint_counts - itself
+
+        outcome = None
+        for peer_domain, is_peer_certain in peers:
+            is_peer_elsewhere = peer_domain is not None and peer_domain != own_domain
+            if is_detached or is_peer_elsewhere:
+                if endpoint.is_certain and is_peer_certain:
+                    return RemovalOutcome.LOST
+                outcome = RemovalOutcome.UNKNOWN_HOSTS
+        return outcome
 
     @cached_property
     def partition(self) -> tuple[RemovalOutcome | None, tuple[Endpoint, ...]]:
@@ -127,10 +129,11 @@ class _Split:
         """Return the endpoints that are not in the new domain which contains most of them."""
         if len(endpoints) < 2:
             return ()
-        sizes = Counter(self.domains[endpoint] for endpoint in endpoints if self.domains[endpoint])
+        sizes = Counter(self.domains[endpoint] for endpoint in endpoints)
+        del sizes[None]  # Detached endpoints form no part.
         if not sizes:
-            return tuple(endpoints)  # All endpoints are detached.
-        largest = max(sizes, key=sizes.__getitem__)
+            return tuple(endpoints)
+        largest = max(sizes, key=lambda domain: sizes[domain])
         return tuple(endpoint for endpoint in endpoints if self.domains[endpoint] != largest)
 
 
@@ -162,11 +165,15 @@ class Reachability:
         attachments = {}
         for switch in self._switches.values():
             for name, port in switch.old_ports.items():
-                if not port.lag and switch.usage(name).may_have_host and member_vlans(port):
+                if port.lag:
+                    continue  # The LAG represents its members.
+                if switch.usage(name).may_have_host and member_vlans(port):
                     attachments[switch.name, name] = AttachedPort(switch.name, port)
-        links = {
-            end: other for end, other in self._inventory.links.items() if {end, other} <= attachments.keys()
-        }
+        links = {}
+        for end, far_end in self._inventory.links.items():
+            are_both_attached = end in attachments and far_end in attachments
+            if are_both_attached:
+                links[end] = far_end
         devices = {name: switch.old for name, switch in self._switches.items()}
         return Fabric(devices, attachments, links, self._known_vlans)
 
@@ -175,19 +182,32 @@ class Reachability:
         """The network after the change. Its ports are keyed by their names before the change."""
         attachments = {}
         for end in self.old.attachments:
-            switch, name = self._moves.get(end, end)
-            ports = self._switches[switch].new_ports
-            is_lag_member = name in ports and ports[name].lag in ports
-            group = ports[name].lag if is_lag_member else name
-            if is_enabled(ports, name) and is_enabled(ports, group):
-                attachments[end] = AttachedPort(switch, ports[group])
+            attachment = self._new_attachment(end)
+            if attachment is not None:
+                attachments[end] = attachment
+
+        # Both ends of a link are compared, so no port is deleted until all have been examined.
         unbundled = [end for end in attachments if self._is_unbundled(end, attachments)]
         for end in unbundled:
             del attachments[end]
+
         for end, (peer, lag) in self._drained.items():
             attachments[end] = AttachedPort(peer, self._switches[peer].new_ports[lag])
         devices = {name: switch.new for name, switch in self._switches.items()}
         return Fabric(devices, attachments, self.old.links, self._known_vlans)
+
+    def _new_attachment(self, end: End) -> AttachedPort | None:
+        """Return the port or LAG that the cable of an old port is attached to, or None if that is down."""
+        switch, name = self._moves.get(end, end)
+        ports = self._switches[switch].new_ports
+        if not is_enabled(ports, name):
+            return None
+        lag = ports[name].lag
+        if lag not in ports:
+            return AttachedPort(switch, ports[name])
+        if not is_enabled(ports, lag):
+            return None
+        return AttachedPort(switch, ports[lag])
 
     @cached_property
     def _drained(self) -> dict[End, End]:
@@ -196,7 +216,8 @@ class Reachability:
         for switch in self._changed:
             for end in self._ends[switch.name]:
                 leg = self._lags.surviving_leg(end)
-                if leg is not None and end not in self.old.links and end not in self._moves:
+                keeps_edge_device = end not in self.old.links and end not in self._moves
+                if leg is not None and keeps_edge_device:
                     drained[end] = leg
         return drained
 
@@ -206,7 +227,9 @@ class Reachability:
         if (before.bundling, before.lacp) == (after.bundling, after.lacp):
             return False
         if end not in self.old.links:
-            return bool(before.bundling) and before.bundling != after.bundling
+            # The unknown device behind the port is assumed to keep its aggregation mode.
+            was_lag = bool(before.bundling)
+            return was_lag and before.bundling != after.bundling
         far = attachments.get(self.old.links[end])
         if far is None:
             return False
@@ -218,12 +241,12 @@ class Reachability:
         """The removals that have an effect."""
         removals: list[Removal] = []
         for switch in self._changed:
-            for end in filter(self._is_changed, self._ends[switch.name]):
-                for vlans in self._equivalent(self._lost_vlans(end)):
+            for end in self._changed_ends(switch):
+                for vlans in self._group_equivalent(self._lost_vlans(end)):
                     removals += self._port_removal(end, vlans)
             for address, interface in switch.old_addresses.items():
                 removals += self._address_removal(switch, address, interface)
-            for vlans in self._equivalent(self._deleted_vlans(switch)):
+            for vlans in self._group_equivalent(self._deleted_vlans(switch)):
                 removals += self._vlan_removal(switch, vlans)
         return tuple(removals)
 
@@ -233,7 +256,7 @@ class Reachability:
         vlans: set[int] = set()
         for switch in self._changed:
             vlans |= self._deleted_vlans(switch)
-            for end in filter(self._is_changed, self._ends[switch.name]):
+            for end in self._changed_ends(switch):
                 vlans |= self._lost_vlans(end)
         return frozenset(vlans)
 
@@ -242,20 +265,21 @@ class Reachability:
     def _is_changed(self, end: End) -> bool:
         return self.old.attachments[end] != self.new.attachments.get(end)
 
+    def _changed_ends(self, switch: SwitchChange) -> list[End]:
+        return [end for end in self._ends[switch.name] if self._is_changed(end)]
+
     def _deleted_vlans(self, switch: SwitchChange) -> frozenset[int]:
-        existing = (vlan for vlan in self._known_vlans if self.old.has_vlan(switch.name, vlan))
-        return frozenset(vlan for vlan in existing if not self.new.has_vlan(switch.name, vlan))
+        """Return the VLANs that are active on a switch only before the change."""
+        deleted = set()
+        for vlan in self._known_vlans:
+            if self.old.has_vlan(switch.name, vlan) and not self.new.has_vlan(switch.name, vlan):
+                deleted.add(vlan)
+        return frozenset(deleted)
 
     def _lost_vlans(self, end: End) -> frozenset[int]:
-        """Return the VLANs that a port no longer exchanges with the same tags."""
-        before, after = self.old.attachments[end], self.new.attachments.get(end)
-        if after is None or (before.switch, before.port.bridge) != (after.switch, after.port.bridge):
-            lost = before.vlans
-        else:
-            # If the untagged VLAN changes, both the old and the new one get another tag.
-            retagged = {untagged_vlan(before.port)} ^ {untagged_vlan(after.port)}
-            lost = (before.vlans - after.vlans) | (before.vlans & retagged)
+        """Return the active VLANs that a port no longer exchanges with the same tags."""
         switch, _ = end
+        lost = _removed_or_retagged(self.old.attachments[end], self.new.attachments.get(end))
         return frozenset(vlan for vlan in lost if self.old.has_vlan(switch, vlan))
 
     def _port_removal(self, end: End, vlans: tuple[int, ...]) -> Iterator[Removal]:
@@ -268,7 +292,9 @@ class Reachability:
         if end in self.old.links:
             outcome, cut_off = self._link_outcome(end, segment)
         else:
-            outcome = self._edge_outcome(end, tag, segment) or self._drain_outcome(end, segment)
+            outcome = self._edge_outcome(end, tag, segment)
+            if outcome is None:
+                outcome = self._drain_outcome(end, segment)
             cut_off = (Endpoint(switch=switch, port=port, tag=tag),)
         # A trunk may allow a VLAN that no configuration mentions, and that may have no hosts.
         if outcome is RemovalOutcome.LOST and vlan not in self._known_vlans:
@@ -278,15 +304,18 @@ class Reachability:
 
     def _edge_outcome(self, end: End, tag: Tag, segment: BridgeSegment) -> RemovalOutcome | None:
         """Return the effect of a change to a port that does not lead to another known switch."""
-        split, endpoint = self._split(segment), self._port_endpoint(end, tag)
-        port, new_segment = self.old.attachments[end].port, self.new.segment(end, tag)
+        split = self._split(segment)
+        endpoint = self._port_endpoint(end, tag)
+        new_segment = self.new.segment(end, tag)
         if len(split.domains) > 1:
             outcome = split.outcome_for(endpoint)
-            if outcome is None and new_segment is not None and new_segment.vlan != segment.vlan:
+            is_in_other_vlan = new_segment is not None and new_segment.vlan != segment.vlan
+            if outcome is None and is_in_other_vlan:
                 return RemovalOutcome.RENUMBERED
             return outcome
 
         # The port is the only known endpoint of its VLAN.
+        port = self.old.attachments[end].port
         if new_segment is None and port.mode == "access" and port.description:
             return RemovalOutcome.LOST  # the description shows a host, although its peers are unknown
         is_configured = segment.vlan != DEFAULT_VLAN and port.allowed != "all"
@@ -306,17 +335,21 @@ class Reachability:
         # The traffic of the ports that remain on the drained switch now crosses the peer link.
         if not self._peer_link_carries(lost, leg.switch):
             return RemovalOutcome.DETOUR
-        return RemovalOutcome.DRAINED if self._lags.loses_only_redundancy(end) else RemovalOutcome.DETOUR
+        if not self._lags.loses_only_redundancy(end):
+            return RemovalOutcome.DETOUR
+        return RemovalOutcome.DRAINED
 
     def _peer_link_carries(self, lost: AttachedPort, peer: str) -> bool:
         """Return whether the links between two MLAG peers forward everything that a lost leg forwarded."""
         for near, (far_switch, _) in self.new.links.items():
             near_switch, _ = near
-            if {near_switch, far_switch} != {lost.switch, peer} or near not in self.new.attachments:
+            joins_the_peers = {near_switch, far_switch} == {lost.switch, peer}
+            if not joins_the_peers or near not in self.new.attachments:
                 continue
             link = self.new.attachments[near].port
             is_always_jumbo = link.is_peer_link and self.new.devices[near_switch].platform == VPC_PLATFORM
-            if _has_filter(link) or not (is_always_jumbo or _fits(lost.port, link)):
+            has_sufficient_mtu = is_always_jumbo or _fits(lost.port, link)
+            if _has_filter(link) or not has_sufficient_mtu:
                 return False
         return True
 
@@ -326,7 +359,7 @@ class Reachability:
         """Return the effect of a change to a link between switches, and the endpoints that are cut off."""
         far = self.old.far_segment(end, segment)
         if far is None or self.new.far_segment(end, segment) == far:
-            return None, ()
+            return None, ()  # The link did not carry the VLAN, or still carries it.
         if far not in self.new.domain(segment):
             return self._split(segment).partition
         # If the link stays up, a spanning tree that covers several VLANs may keep blocking the other path.
@@ -343,7 +376,8 @@ class Reachability:
         domain = self.new.domain(segment)
         for link_end in self.new.links:
             switch, _ = link_end
-            if link_end not in self.new.attachments or segment._replace(switch=switch) not in domain:
+            is_in_domain = BridgeSegment(switch, segment.bridge, segment.vlan) in domain
+            if not is_in_domain or link_end not in self.new.attachments:
                 continue
             port = self.new.attachments[link_end].port
             if _has_filter(port) or not _fits(lost, port):
@@ -353,14 +387,16 @@ class Reachability:
     def _address_removal(
         self, switch: SwitchChange, address: str, interface: RoutedInterface
     ) -> Iterator[Removal]:
+        """Yield the removal of a switch's address from its VLAN, if it has an effect."""
         segment = self.old.interface_segment(switch.name, interface)
         endpoint = Endpoint(switch.name, address=address)
         if segment is None or not self._is_moved(endpoint, segment):
             return
         split = self._split(segment)
         outcome = split.outcome_for(endpoint)
-        if self._new_interface(endpoint) is None:
-            if len(split.domains) == 1:
+        is_deleted = self._new_interface(endpoint) is None
+        if is_deleted:
+            if len(split.domains) == 1:  # the address is the only known endpoint of its VLAN
                 outcome = RemovalOutcome.UNKNOWN_PEERS
             elif address.startswith(("masked", "unknown")):  # it may equal one of the new addresses
                 outcome = RemovalOutcome.UNKNOWN_HOSTS
@@ -371,22 +407,27 @@ class Reachability:
 
     def _vlan_removal(self, switch: SwitchChange, vlans: tuple[int, ...]) -> Iterator[Removal]:
         """Yield the removal of some equivalent VLANs from a whole switch, if it has an effect."""
-        split = self._split(BridgeSegment(switch=switch.name, bridge="", vlan=vlans[0]))
+        vlan = vlans[0]  # One VLAN represents all of them.
+        split = self._split(BridgeSegment(switch=switch.name, bridge="", vlan=vlan))
         outcome, cut_off = split.partition
         if outcome is not None:
             yield Removal(switch=switch.name, vlans=vlans, outcome=outcome, cut_off=cut_off)
             return
-        # An address or an untagged port that stays in the VLAN may have peers that the files do not show.
-        stranded = []
-        for endpoint in split.domains:
-            stays = endpoint.switch == switch.name and endpoint not in split.moved
-            is_untagged_port = bool(endpoint.port) and endpoint.tag is None
-            if stays and (endpoint.address or is_untagged_port):
-                stranded.append(endpoint)
-        stranded += [Endpoint(*end) for end in self._access_links(switch.name, vlans[0])]
+        stranded = tuple(self._stranded_endpoints(switch.name, vlan, split))
         if stranded:
             outcome = RemovalOutcome.UNKNOWN_PEERS
-            yield Removal(switch=switch.name, vlans=vlans, outcome=outcome, cut_off=tuple(stranded))
+            yield Removal(switch=switch.name, vlans=vlans, outcome=outcome, cut_off=stranded)
+
+    def _stranded_endpoints(self, switch: str, vlan: int, split: _Split) -> Iterator[Endpoint]:
+        """Yield the addresses and untagged ports that stay in a deleted VLAN, and may have unknown peers."""
+        for endpoint in split.domains:
+            if endpoint.switch != switch or endpoint in split.moved:
+                continue
+            is_untagged_port = bool(endpoint.port) and endpoint.tag is None
+            if endpoint.address or is_untagged_port:
+                yield endpoint
+        for _, port in self._access_links(switch, vlan):
+            yield Endpoint(switch=switch, port=port)
 
     def _access_links(self, switch: str, vlan: int) -> Iterator[End]:
         """Yield the links of a switch that remain access ports of a VLAN, and so have no other purpose."""
@@ -399,23 +440,27 @@ class Reachability:
 
     # --- equivalent VLANs -----------------------------------------------------------------------------------
 
-    def _equivalent(self, vlans: frozenset[int]) -> list[tuple[int, ...]]:
+    def _group_equivalent(self, vlans: frozenset[int]) -> list[tuple[int, ...]]:
         """Group VLANs that are carried by the same ports and exist on the same switches."""
         groups: dict[int, list[int]] = {}
         for vlan in sorted(vlans):
-            groups.setdefault(self._vlan_classes.get(vlan, 0), []).append(vlan)
-        return list(map(tuple, groups.values()))
+            vlan_class = self._vlan_classes.get(vlan, 0)
+            groups.setdefault(vlan_class, []).append(vlan)
+        return [tuple(group) for group in groups.values()]
 
     @cached_property
     def _vlan_classes(self) -> dict[int, int]:
         """Maps VLAN IDs to numbers that are equal for equivalent VLANs. A missing VLAN has the number 0."""
         # Two VLANs are equivalent if each set contains both or neither, so each set splits the classes.
         classes: dict[int, int] = {}
-        class_numbers: dict[Hashable, int] = {}
+        class_numbers: dict[tuple[int, int], int] = {}
         for set_index, vlans in enumerate(self._vlan_sets()):
             for vlan in vlans:
-                refined_class = classes.get(vlan, 0), set_index
-                classes[vlan] = class_numbers.setdefault(refined_class, len(class_numbers) + 1)
+                # The VLANs of one class that are in this set move to a new class together.
+                old_class = classes.get(vlan, 0)
+                if (old_class, set_index) not in class_numbers:
+                    class_numbers[old_class, set_index] = len(class_numbers) + 1
+                classes[vlan] = class_numbers[old_class, set_index]
         return classes
 
     def _vlan_sets(self) -> set[frozenset[int]]:
@@ -427,16 +472,14 @@ class Reachability:
                 if untagged := untagged_vlan(attachment.port):
                     sets.add(frozenset({untagged}))
             for device in fabric.devices.values():
-                sets.add(frozenset(device.vlans))
-                sets.add(frozenset(number for number, vlan in device.vlans.items() if not vlan.is_down))
-                for interface in (*device.routed.values(), *device.management.values()):
-                    sets.add(frozenset({interface.vlan or DEFAULT_VLAN}))
+                sets.update(_device_vlan_sets(device))
         return sets
 
     # --- endpoints ------------------------------------------------------------------------------------------
 
     @cached_property
     def _ends(self) -> dict[str, list[End]]:
+        """The ports and LAGs of each switch that are attached before the change."""
         ends: dict[str, list[End]] = {name: [] for name in self._switches}
         for switch, port in self.old.attachments:
             ends[switch].append((switch, port))
@@ -450,6 +493,7 @@ class Reachability:
         return self._splits[domain]
 
     def _divide(self, old_domain: _Domain) -> _Split:
+        """Find the new domain of each endpoint of an old broadcast domain."""
         new_domains: dict[Endpoint, _Domain | None] = {}
         moved = set()
         for segment in sorted(old_domain):
@@ -461,6 +505,7 @@ class Reachability:
         return _Split(domains=new_domains, moved=frozenset(moved))
 
     def _endpoints(self, segment: BridgeSegment) -> Iterator[Endpoint]:
+        """Yield the edge ports, the addresses and the VXLAN tunnels in a segment before the change."""
         switch = segment.switch
         for end in self._ends[switch]:
             tag = self.old.attachments[end].tag(segment.vlan)
@@ -470,7 +515,7 @@ class Reachability:
             if self.old.interface_segment(switch, interface) == segment:
                 yield Endpoint(switch, address=address)
         if switch in self._inventory.overlay_switches and segment.vlan != DEFAULT_VLAN:
-            yield Endpoint(switch)
+            yield Endpoint(switch)  # the VXLAN tunnels
 
     def _port_endpoint(self, end: End, tag: Tag) -> Endpoint:
         switch, port = end
@@ -484,6 +529,7 @@ class Reachability:
         if endpoint.address:
             interface = self._new_interface(endpoint)
             return None if interface is None else self.new.interface_segment(endpoint.switch, interface)
+        # The VXLAN tunnels stay in the segment as long as the switch has the VLAN.
         return old if self.new.has_vlan(old.switch, old.vlan) else None
 
     def _new_interface(self, endpoint: Endpoint) -> RoutedInterface | None:
@@ -500,7 +546,31 @@ class Reachability:
         return False
 
 
+def _removed_or_retagged(before: AttachedPort, after: AttachedPort | None) -> frozenset[int]:
+    """Return the VLANs that a port loses, or that it keeps with another tag or on another bridge."""
+    if after is None:
+        return before.vlans
+    if before.switch != after.switch or before.port.bridge != after.port.bridge:
+        return before.vlans
+    lost = before.vlans - after.vlans
+    old_untagged, new_untagged = untagged_vlan(before.port), untagged_vlan(after.port)
+    if old_untagged != new_untagged:
+        # The old untagged VLAN gains a tag, and the new one loses its tag.
+        lost |= before.vlans & {old_untagged, new_untagged}
+    return lost
+
+
+def _device_vlan_sets(device: Device) -> Iterator[frozenset[int]]:
+    """Yield the declared VLANs of a switch, its enabled VLANs, and the VLAN of each of its interfaces."""
+    yield frozenset(device.vlans)
+    yield frozenset(number for number, vlan in device.vlans.items() if not vlan.is_down)
+    for interface in (*device.routed.values(), *device.management.values()):
+        vlan_id = interface.vlan or DEFAULT_VLAN
+        yield frozenset({vlan_id})
+
+
 def _filters(port: Port) -> tuple[str, str, bool]:
+    """Return the settings with which a port may drop frames of its own VLANs."""
     return port.acl_in, port.acl_out, port.protected
 
 
@@ -508,6 +578,8 @@ def _has_filter(port: Port) -> bool:
     return any(_filters(port))
 
 
-def _fits(lost: Port, other: Port) -> bool:
+def _fits(lost: Port, replacement: Port) -> bool:
     """Return whether the largest packets of a lost port fit through another port."""
-    return (other.mtu or 0) >= min(lost.mtu or 0, JUMBO)
+    needed_mtu = min(lost.mtu or 0, JUMBO)
+    available_mtu = replacement.mtu or 0
+    return available_mtu >= needed_mtu

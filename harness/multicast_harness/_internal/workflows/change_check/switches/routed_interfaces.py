@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterator
-from contextlib import suppress
 from ipaddress import IPv4Interface, IPv4Network, IPv6Interface, ip_interface
 from itertools import product
 
@@ -44,7 +43,8 @@ def routed_findings(switch: SwitchChange, other_addresses: Collection[str]) -> I
     ``other_addresses`` contains the addresses that all other devices have after the change.
     """
     for address, before in switch.old_addresses.items():
-        if switch.inventory.only_vlan not in {None, before.vlan}:
+        only_vlan = switch.inventory.only_vlan
+        if only_vlan is not None and before.vlan != only_vlan:
             continue
         after = switch.new_addresses.get(address)
         if after is not None and _is_on_same_link(switch, before, after):
@@ -59,45 +59,52 @@ def routed_findings(switch: SwitchChange, other_addresses: Collection[str]) -> I
 
 def _conflicts(switch: SwitchChange, other_addresses: Collection[str]) -> Iterator[Finding]:
     """Yield the new addresses and subnets that conflict with an address, a subnet or a route in use."""
-    old, new = switch.old_addresses, switch.new_addresses
     routes = StaticRoutes(switch.pair.old)
-    for address, after in new.items():
-        has_new_subnet = address not in old or _prefixes(old[address]) != _prefixes(after)
-        if not has_new_subnet:
+    for address, after in switch.new_addresses.items():
+        before = switch.old_addresses.get(address)
+        if before is not None and _prefixes(before) == _prefixes(after):
             continue
-        is_taken = address not in old and (address in other_addresses or address in routes.peers)
-        overlaps = any(_overlaps(after, interface) for interface in new.values())
-        changes = switch.lines_setting([], [after], ("address",)) or switch.lines_about(after.subject)
-        if overlaps or (is_taken and not is_shared_address(after)):
+        is_taken = before is None and (address in other_addresses or address in routes.peers)
+        is_duplicate = is_taken and not is_shared_address(after)
+        overlaps = any(_overlaps(after, interface) for interface in switch.new_addresses.values())
+        diverted_route = _diverted_route(routes, after)
+
+        changes = switch.lines_setting([], [after], ("address",))
+        if not changes:
+            changes = switch.lines_about(after.subject)
+        if overlaps or is_duplicate:
             reason = f"the address of {after.name} conflicts with an address or subnet in use"
             yield from switch.unverified(changes, reason)
-        elif route := _diverted_route(routes, after):
-            reason = f"the subnet of {after.name} takes traffic from the route to {route}"
+        elif diverted_route is not None:
+            reason = f"the subnet of {after.name} takes traffic from the route to {diverted_route}"
             yield from switch.unverified(changes, reason)
-        elif is_taken and after.address[:1].isdigit():
+        elif is_taken and _has_static_address(after):
             reason = f"another device has the address of {after.name}, and is assumed to share it on purpose"
-            yield switch.unverified(changes, reason)[0].out_of_scope()
+            yield switch.assumption(changes, reason)
 
 
 def _diverted_route(routes: StaticRoutes, interface: RoutedInterface) -> IPv4Network | None:
     """Return a routed prefix that covers a subnet of an interface, except for the default route."""
     for destination, next_hops in routes.next_hops.items():
-        if not next_hops:
+        if not next_hops or destination.is_default:
             continue
         prefix = destination.prefix
         for address in _prefixes(interface):
-            if address.ip in prefix and 0 < prefix.prefixlen <= address.network.prefixlen:
+            if address.ip in prefix and prefix.prefixlen <= address.network.prefixlen:
                 return prefix
     return None
 
 
 def is_shared_address(interface: RoutedInterface) -> bool:
     """Return whether other switches may have the address of an interface, as with an anycast gateway."""
-    return (
-        interface.is_anycast
-        or interface.kind is not InterfaceKind.LINK
-        or not interface.address[:1].isdigit()
-    )
+    if interface.is_anycast or interface.kind is not InterfaceKind.LINK:
+        return True
+    return not _has_static_address(interface)
+
+
+def _has_static_address(interface: RoutedInterface) -> bool:
+    """Return whether the address of an interface is numeric, and not a keyword such as "dhcp"."""
+    return interface.address[:1].isdigit()
 
 
 def _is_on_same_link(switch: SwitchChange, before: RoutedInterface, after: RoutedInterface) -> bool:
@@ -111,8 +118,8 @@ def _is_on_same_link(switch: SwitchChange, before: RoutedInterface, after: Route
         return False
     old_port, new_port = switch.old_ports.get(link), switch.new_ports.get(link)
     if old_port is None or new_port is None:
-        is_down = link in switch.new.routed and switch.new.routed[link].is_down
-        return not is_down
+        link_interface = switch.new.routed.get(link)
+        return link_interface is None or not link_interface.is_down
     is_same_kind = (old_port.mode, old_port.bundling) == (new_port.mode, new_port.bundling)
     return is_same_kind and is_enabled(switch.new_ports, link)
 
@@ -120,8 +127,9 @@ def _is_on_same_link(switch: SwitchChange, before: RoutedInterface, after: Route
 def _removal(switch: SwitchChange, address: str, before: RoutedInterface) -> Iterator[Finding]:
     """Report the lost address of a management port, a loopback interface, a routed port or a subinterface."""
     reason, changes = address_cause(switch, address, before)
-    if not changes:
-        port = switch.old_ports.get(before.parent or before.name)
+    if not changes:  # The cause is in the underlying port, or in the members of the underlying LAG.
+        link = before.parent or before.name
+        port = switch.old_ports.get(link)
         members = port.members if port else ()
         changes = switch.lines_about(before.parent, *members)
 
@@ -133,7 +141,7 @@ def _removal(switch: SwitchChange, address: str, before: RoutedInterface) -> Ite
         affects_cluster = _may_carry_checked_traffic(switch, before)
         for change in changes:
             yield change.routed(affects_cluster=affects_cluster)
-    elif not switch.pair.is_removed:
+    elif not switch.pair.is_removed:  # A removed switch is reported once, and not for each address.
         yield ConnectivityLoss(
             device=switch.name,
             port=before.name,
@@ -154,12 +162,16 @@ def _may_carry_checked_traffic(switch: SwitchChange, interface: RoutedInterface)
 
 def _disables_vxlan(switch: SwitchChange, before: RoutedInterface) -> bool:
     """Return whether a switch keeps its VXLAN tunnels, but no longer has an address to send them from."""
-    if before not in tunnel_sources(switch.pair.old) or not names_tunnel_source(switch.pair.new):
+    if before not in tunnel_sources(switch.pair.old):
         return False
-    return all(source.address == "none" or source.is_down for source in tunnel_sources(switch.pair.new))
+    if not names_tunnel_source(switch.pair.new):
+        return False  # The tunnels are removed too.
+    new_sources = tunnel_sources(switch.pair.new)
+    return all(source.address == "none" or source.is_down for source in new_sources)
 
 
 def _settings(switch: SwitchChange, before: RoutedInterface, after: RoutedInterface) -> Iterator[Finding]:
+    """Report the changed settings of an interface that keeps its address and its link."""
     if is_management_port(before.name):
         return
     for stricter in stricter_lists(switch, before, after):
@@ -170,37 +182,57 @@ def _settings(switch: SwitchChange, before: RoutedInterface, after: RoutedInterf
 
 
 def _changed_mtu(switch: SwitchChange, before: RoutedInterface, after: RoutedInterface) -> Iterator[Finding]:
+    """Report an MTU that decreases, or that changes although a routing protocol compares it."""
     old_size, new_size = _mtu(switch.old, before), _mtu(switch.new, after)
-    is_lowered = new_size < min(old_size, JUMBO)
-    if is_lowered or (new_size != old_size and compares_mtus(switch.pair.new)):
-        changes = switch.lines_setting([before], [after], ("mtu",))
-        changes = changes or switch.lines_about(before.subject, before.parent)
-        effect = "decreases" if is_lowered else "changes, and its OSPF or IS-IS neighbours need the same MTU"
-        yield from switch.unverified(changes, f"the MTU of {after.name} {effect}")
+    if new_size < min(old_size, JUMBO):
+        effect = "decreases"
+    elif new_size != old_size and compares_mtus(switch.pair.new):
+        effect = "changes, and its OSPF or IS-IS neighbours need the same MTU"
+    else:
+        return
+    changes = switch.lines_setting([before], [after], ("mtu",))
+    if not changes:
+        changes = switch.lines_about(before.subject, before.parent)
+    yield from switch.unverified(changes, f"the MTU of {after.name} {effect}")
 
 
 def _shrunk_subnets(
     switch: SwitchChange, before: RoutedInterface, after: RoutedInterface
 ) -> Iterator[Finding]:
+    """Report each address of an interface that stays, but gets a longer prefix."""
     new_prefixes = _prefixes(after)
     for old_prefix in _prefixes(before):
-        with_same_address = (prefix for prefix in new_prefixes if prefix.ip == old_prefix.ip)
-        if any(prefix.network.prefixlen > old_prefix.network.prefixlen for prefix in with_same_address):
+        new_lengths = [prefix.network.prefixlen for prefix in new_prefixes if prefix.ip == old_prefix.ip]
+        if new_lengths and max(new_lengths) > old_prefix.network.prefixlen:
+            changes = switch.lines_setting([before], [after], ("address",))
             reason = f"the subnet of {after.name} shrinks, and hosts may use addresses outside it"
-            yield from switch.unverified(switch.lines_setting([before], [after], ("address",)), reason)
+            yield from switch.unverified(changes, reason)
 
 
 def _mtu(device: Device, interface: RoutedInterface) -> int:
+    """Return the MTU for the IP packets of an interface. A subinterface inherits the MTU of its parent."""
+    configured_mtu = interface.ip_mtu or interface.mtu
+    if configured_mtu:
+        return configured_mtu
     parent = device.routed.get(interface.parent) or device.ports.get(interface.parent)
-    return interface.ip_mtu or interface.mtu or (parent and parent.mtu) or STANDARD_MTU
+    if parent is not None and parent.mtu:
+        return parent.mtu
+    return STANDARD_MTU
 
 
 def _prefixes(interface: RoutedInterface) -> list[IPv4Interface | IPv6Interface]:
+    """Return the addresses of an interface with their prefix lengths, except for IPv6 link-local ones."""
     prefixes = []
-    for address in (*interface.addresses, *interface.ipv6_addresses):
-        with suppress(ValueError):  # a keyword such as "dhcp"
-            prefixes.append(ip_interface(address.partition(" ")[0]))
-    return [prefix for prefix in prefixes if not (prefix.version == 6 and prefix.is_link_local)]
+    for text in (*interface.addresses, *interface.ipv6_addresses):
+        address, _, _ = text.partition(" ")
+        try:
+            prefix = ip_interface(address)
+        except ValueError:
+            continue  # a keyword such as "dhcp"
+        is_ipv6_link_local = prefix.version == 6 and prefix.is_link_local
+        if not is_ipv6_link_local:
+            prefixes.append(prefix)
+    return prefixes
 
 
 def _overlaps(interface: RoutedInterface, other: RoutedInterface) -> bool:

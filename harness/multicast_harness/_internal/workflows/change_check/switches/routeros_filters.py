@@ -95,21 +95,32 @@ def _menu(change: SettingChange) -> str:
 def _invalidated_rules(switch: SwitchChange) -> Iterator[Finding]:
     """Report the interfaces that join a bridge or a bond, although IP rules or services refer to them."""
     before, after = _masters(switch.pair.old.device), _masters(switch.pair.new.device)
-    joined = sorted(after.keys() - before.keys())
-    if not joined:
+    joining_ports = sorted(after.keys() - before.keys())
+    if not joining_ports:
         return
     lists = InterfaceLists(_export(switch.pair.new))
-    for port in joined:
+    for port in joining_ports:
         master = after[port]
         # A rule for an interface list keeps working if the list also contains the master.
         lists_without_master = lists.containing(port) - lists.containing(master)
         names = {port} | lists_without_master
-        menus: set[str] = set()
-        for name in names:
-            menus.update(clause.context[0] for clause, _ in list_users(switch.pair.new, name))
-        if any(menu.startswith("/ip") for menu in menus):
+        if any(_is_used_in_ip_menu(switch.pair.new, name) for name in names):
             reason = f"{port} joins {master}, so the rules and services for {port} stop working"
             yield from switch.unverified(switch.lines_about(port), reason)
+
+
+def _is_used_in_ip_menu(configuration: Configuration, name: str) -> bool:
+    """Return whether an item under /ip or /ipv6 refers to an interface or an interface list."""
+    for clause, _ in list_users(configuration, name):
+        menu = clause.context[0]
+        if menu.startswith("/ip"):
+            return True
+    return False
+
+
+def _by_line(changes: Sequence[SettingChange], kind: str) -> dict[int, SettingChange]:
+    """Return the changes of one kind, such as "added", by their line numbers."""
+    return {change.setting.line.number: change for change in changes if change.kind == kind}
 
 
 def _masters(device: Device) -> dict[str, str]:
@@ -126,7 +137,7 @@ def _masters(device: Device) -> dict[str, str]:
 
 def _competing_peers(switch: SwitchChange, changes: Sequence[SettingChange]) -> Iterator[Finding]:
     """Report the new WireGuard peers that repeat a prefix, which can belong to only one peer."""
-    added = {change.setting.line.number: change for change in changes if change.kind == "added"}
+    added = _by_line(changes, "added")
     entries = list(peer_addresses(_export(switch.pair.new)))
     counts = Counter((interface, prefix) for _, interface, prefix in entries)
     for line, interface, prefix in entries:
@@ -138,7 +149,7 @@ def _competing_translations(
     switch: SwitchChange, menu: str, changes: Sequence[SettingChange]
 ) -> Iterator[Finding]:
     """Report the new NAT rules that may match the packets of a later rule with another translation."""
-    added = {change.setting.line.number: change for change in changes if change.kind == "added"}
+    added = _by_line(changes, "added")
     matcher = Matcher(PacketSets(NAT_MENUS[menu]))
     export = _export(switch.pair.new)
     for line in internal_forwardings(export, menu):
@@ -158,35 +169,47 @@ def _shadowing_rules(
         packets = matcher.superset(rule, frozenset())
         if rule.line not in added_lines:
             later_rules.append((rule, packets))
-        elif rule.action is not Action.NOTHING:
-            competing = [
-                matched for other, matched in later_rules if other.unknown_action != rule.unknown_action
-            ]
-            if any(matcher.sets.intersection(packets, matched) for matched in competing):
+            continue
+        if rule.action is Action.NOTHING:
+            continue
+        for later_rule, later_packets in later_rules:
+            # Translations are not modelled, so they are stored with their arguments as unknown actions.
+            has_other_translation = later_rule.unknown_action != rule.unknown_action
+            if has_other_translation and matcher.sets.intersection(packets, later_packets):
                 yield rule
+                break
 
 
 def _compare_filters(switch: SwitchChange, menu: str, changes: Sequence[SettingChange]) -> Iterator[Finding]:
-    table = FILTER_MENUS[menu][1]
+    """Report the traffic that a filter menu starts to drop, with the rules that are responsible."""
+    _, table = FILTER_MENUS[menu]
+    # The raw table sees a packet before its state and its route are known.
+    exemptions = _EXEMPTIONS if table == "filter" else ()
     difference = compare_tables(
         parse_filter_menu(_export(switch.pair.old), menu),
         parse_filter_menu(_export(switch.pair.new), menu),
-        removed={change.setting.line.number for change in changes if change.kind == "removed"},
-        added={change.setting.line.number for change in changes if change.kind == "added"},
-        # The raw table sees a packet before its state and its route are known.
-        exemptions=_EXEMPTIONS if table == "filter" else (),
+        removed=set(_by_line(changes, "removed")),
+        added=set(_by_line(changes, "added")),
+        exemptions=exemptions,
     )
-    explained = {"removed": difference.removed, "added": difference.added, "moved": {}}
     for change in changes:
-        if traffic := explained[change.kind].get(change.setting.line.number):
+        if change.kind == "moved":
+            continue
+        traffic_by_line = difference.removed if change.kind == "removed" else difference.added
+        traffic = traffic_by_line.get(change.setting.line.number)
+        if traffic is not None:
             yield from _report(switch, [change], traffic)
+
     # The number 0 holds the traffic that no added or removed rule explains, so the order is the likely cause.
-    if traffic := difference.unexplained.get(0):
+    unexplained_traffic = difference.unexplained.get(0)
+    if unexplained_traffic is not None:
         moved = [change for change in changes if change.kind == "moved"]
-        yield from _report(switch, moved or changes, traffic)
+        suspects = moved or changes
+        yield from _report(switch, suspects, unexplained_traffic)
 
 
 def _export(configuration: Configuration) -> Tables:
+    """Parse the menus of a RouterOS export as tables of items."""
     # Parsing sets the status of lines, so it must not use the configuration's own line coverage.
     ledger = LineCoverage(lines=configuration.ledger.lines, source=configuration.ledger.source)
     return tables(ledger)
@@ -195,8 +218,10 @@ def _export(configuration: Configuration) -> Tables:
 def _report(
     switch: SwitchChange, changes: Sequence[SettingChange], traffic: DroppedTraffic
 ) -> Iterator[Finding]:
+    """Report dropped traffic as an assumption if it is exempt, as a loss, or as unverified."""
     if traffic.exemption is not None:
-        yield from (change.unverified(traffic.exemption.text).out_of_scope() for change in changes)
+        for change in changes:
+            yield change.unverified(traffic.exemption.text).out_of_scope()
     elif traffic.was_permitted:
         reason = f"the firewall of {switch.name} no longer accepts {traffic.example}"
         yield ConnectivityLoss(

@@ -15,15 +15,17 @@ _IDENTITY = re.compile(r"(?<!\S)(?:(?:default-)?name|default|public-key)=\S+|^ad
 """Matches the property that identifies an item, such as an interface, a VPN peer or a DHCP network."""
 _LIST_MENU = re.compile(r"/ip(?:v6)? firewall address-list|/interface list(?: member)?")
 _RULE_MENU = re.compile(r"/ip(?:v6)? firewall (?:mangle|nat)")
-_LIST_KEYS = frozenset({"list", "name"})
+_DEFINING_KEYS = frozenset({"list", "name"})
+"""The properties that name an item or put it into a list, and so do not use the name."""
 
 
 def without_kept_properties(changes: Sequence[SettingChange]) -> list[SettingChange]:
     """Drop the unchanged properties of edited items, which appear as both removed and added."""
     removed = {_property_key(change) for change in changes if change.kind == "removed"}
     added = {_property_key(change) for change in changes if change.kind == "added"}
-    kept = (removed & added) - {None}
-    return [change for change in changes if _property_key(change) not in kept]
+    unchanged = removed & added
+    unchanged.discard(None)  # The properties of items without an identity cannot be paired.
+    return [change for change in changes if _property_key(change) not in unchanged]
 
 
 def _property_key(change: SettingChange) -> Hashable:
@@ -65,10 +67,12 @@ def list_users(configuration: Configuration, name: str) -> Iterator[tuple[Clause
     """
     for clause, _ in statements(configuration):
         key, _, value = clause.text.partition("=")
-        is_reference = key not in _LIST_KEYS and name in value.replace("!", "").split(",")
+        mentioned_names = value.replace("!", "").split(",")
+        is_reference = name in mentioned_names and key not in _DEFINING_KEYS
         is_modelled = _menu(clause).startswith(("/interface bridge port", "/interface bridge vlan"))
         if is_reference and not is_modelled:
-            yield clause, value.startswith("!")
+            is_excluded = value.startswith("!")
+            yield clause, is_excluded
 
 
 def _menu(clause: Clause) -> str:

@@ -6,7 +6,7 @@ Most scripts only log, send notifications or make backups. A command that is not
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 
 from multicast_harness._internal.ingest.configs.base.classify import rule_for
 from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
@@ -17,11 +17,14 @@ from multicast_harness._internal.workflows.change_check.switches.spanning_tree i
 _SCRIPT_MENU = "/system script"
 _CODE_PROPERTY = {_SCRIPT_MENU: "source", "/system scheduler": "on-event"}
 """The menus whose items only run code, each with the property that contains the code."""
-_HOOK = re.compile(r"(?:[\w-]*script|on-[\w-]+)=(.*)", re.DOTALL)
+_HOOK = re.compile(r"(?:[\w-]*script|on-[\w-]+)=(?P<code>.*)", re.DOTALL)
 """Matches a property of another item that contains code, such as ``on-master`` of a VRRP interface."""
 _ESCAPES = {r"\n": "\n", r"\r": "\n", r"\t": " ", r"\_": " ", "\\ ": " ", r"\$": "$"}
 _WORD = re.compile(r'"(?:[^"\\]|\\.)*"|^[ \t]*#.*|[^\s;\[\]{}"]+|[\n;\[\]{}"]', re.MULTILINE)
-_EMBEDDED = re.compile(r"\$(?:\([^\[]*)?(\[.*\])", re.DOTALL)
+_OPENING_BRACKETS = frozenset("[{")
+_CLOSING_BRACKETS = frozenset("]}")
+_SEPARATORS = frozenset("\n;")
+_EMBEDDED = re.compile(r"\$(?:\([^\[]*)?(?P<code>\[.*\])", re.DOTALL)
 """Matches the commands in a string, which appear in ``$[...]`` or in an expression ``$(...)``."""
 _BUILT_IN = re.compile(
     r"[:/](?:if|for|foreach|while|do|onerror|retry|local|global|return|error|put|log|beep|delay|len|pick|find"
@@ -35,7 +38,7 @@ _QUERY = re.compile(
     r"|/tool (?:fetch|e-mail send|sms send|ping)|/system backup save"
 )
 _EDIT = re.compile(r"(/[\w -]+?) (add|set|remove|enable|disable|flush)(?: |$)")
-_RUN = re.compile(r'(?:/system script run (?:\[\] )?)?"?([\w.-]+)"?')
+_RUN = re.compile(r'(?:/system script run (?:\[\] )?)?"?(?P<script>[\w.-]+)"?')
 """Matches a command that runs another script. The code of a hook can be just the name of a script."""
 
 
@@ -43,16 +46,21 @@ class RouterOsScripts:
     """The scripts of one configuration, which may run each other."""
 
     def __init__(self, configuration: Configuration) -> None:
+        # The properties of each script and scheduler item, by the context that its statements share.
         self._items: dict[tuple[str, ...], dict[str, str]] = {}
         for clause, _ in statements(configuration):
             if clause.context and clause.context[0] in _CODE_PROPERTY:
                 key, _, value = clause.text.partition("=")
-                self._items.setdefault(clause.context, {})[key] = value
+                properties = self._items.setdefault(clause.context, {})
+                properties[key] = value
+
+        # The code of each script, by its name.
         self._sources: dict[str, str] = {}
-        for context, item in self._items.items():
+        for context, properties in self._items.items():
             menu = context[0]
             if menu == _SCRIPT_MENU:
-                self._sources[item.get("name", "")] = item.get("source", "")
+                name = properties.get("name", "")
+                self._sources[name] = properties.get("source", "")
 
     def is_harmless(self, clause: Clause) -> bool:
         """Return whether a statement only defines or schedules code that cannot remove a path."""
@@ -66,7 +74,9 @@ class RouterOsScripts:
             return self._items[clause.context].get(_CODE_PROPERTY[menu])
         is_in_menu = str(clause).startswith("/")
         hook = _HOOK.fullmatch(clause.text)
-        return hook[1] if is_in_menu and hook else None
+        if is_in_menu and hook is not None:
+            return hook["code"]
+        return None
 
 
 def _is_harmless(code: str, sources: Mapping[str, str]) -> bool:
@@ -74,19 +84,36 @@ def _is_harmless(code: str, sources: Mapping[str, str]) -> bool:
     pending = [code]
     visited = set()
     while pending:
-        for first_word, *arguments in _commands(pending.pop()):
-            # RouterOS 7 also writes "/ip route add" as "/ip/route/add".
-            path = first_word[0] + first_word[1:].replace("/", " ")
-            command = " ".join((path, *arguments))
-            call = _RUN.fullmatch(command)
-            if call is not None and call[1] in sources:
-                script = call[1]
+        for words in _commands(pending.pop()):
+            script = _called_script(words)
+            if script is not None and script in sources:
                 if script not in visited:
                     visited.add(script)
                     pending.append(sources[script])
-            elif not (_BUILT_IN.match(first_word) or _OPERAND.match(first_word) or _only_tunes(command)):
+            elif not _is_harmless_command(words):
                 return False
     return True
+
+
+def _called_script(words: Sequence[str]) -> str | None:
+    """Return the name of the script that a command may run, or None if it has another form."""
+    call = _RUN.fullmatch(_command_text(words))
+    return None if call is None else call["script"]
+
+
+def _is_harmless_command(words: Sequence[str]) -> bool:
+    """Return whether a command is a harmless part of the script language, or a harmless menu command."""
+    first_word = words[0]
+    if _BUILT_IN.match(first_word) or _OPERAND.match(first_word):
+        return True
+    return _only_tunes(_command_text(words))
+
+
+def _command_text(words: Sequence[str]) -> str:
+    """Join the words of a command, and convert a RouterOS 7 path such as /ip/route/add to /ip route add."""
+    path, *arguments = words
+    spaced_path = path[0] + path[1:].replace("/", " ")
+    return " ".join((spaced_path, *arguments))
 
 
 def _only_tunes(command: str) -> bool:
@@ -98,9 +125,11 @@ def _only_tunes(command: str) -> bool:
     words = command.split()
     if any(_HOOK.match(word) for word in words):
         return False  # The command installs further code.
-    assignments = [word for word in words if "=" in word] if verb in {"add", "set"} else []
-    # Any other command, such as "remove", is assumed to have the effect of disabling the item.
-    for assignment in assignments or ["disabled=yes"]:
+    assignments = [word for word in words if "=" in word]
+    if verb not in {"add", "set"} or not assignments:
+        # Any other command, such as "remove", is assumed to have the effect of disabling the item.
+        assignments = ["disabled=yes"]
+    for assignment in assignments:
         rule = rule_for(Clause((menu,), assignment))
         if rule is None or rule.effect not in {Effect.NONE, Effect.TUNES}:
             return False
@@ -109,24 +138,43 @@ def _only_tunes(command: str) -> bool:
 
 def _commands(code: str) -> Iterator[list[str]]:
     """Yield the words of each command of a script, including the commands in blocks, brackets and strings."""
+    # The stack holds the words of the unfinished command at each level of brackets and braces.
+    stack: list[list[str]] = [[]]
+    for word in _words(code):
+        if word in _OPENING_BRACKETS:
+            enclosing_command = stack[-1]
+            if enclosing_command:
+                enclosing_command.append("[]")  # a placeholder for the nested command
+            stack.append([])
+        elif word in _SEPARATORS or word in _CLOSING_BRACKETS:
+            command = stack.pop()
+            if command:
+                yield command
+            # A separator starts the next command at the same level, and so does an unmatched bracket.
+            if word in _SEPARATORS or not stack:
+                stack.append([])
+        else:
+            stack[-1].append(word)
+            yield from _embedded_commands(word)
+    for command in stack:
+        if command:
+            yield command
+
+
+def _words(code: str) -> Iterator[str]:
+    """Yield the words, strings, brackets and separators of a script, without its comments."""
     for escape, character in _ESCAPES.items():
         code = code.replace(escape, character)
-    # The stack holds the words of the unfinished command at each level of brackets and braces.
-    unfinished: list[list[str]] = [[]]
     for word in _WORD.findall(code):
-        if word in "[{":
-            if unfinished[-1]:
-                unfinished[-1].append("[]")  # a placeholder for the nested command
-            unfinished.append([])
-        elif word in "\n;]}":
-            finished = unfinished.pop()
-            if finished:
-                yield finished
-            # A separator starts the next command at the same level, and so does an unmatched bracket.
-            if word in "\n;" or not unfinished:
-                unfinished.append([])
-        elif not word.lstrip().startswith("#"):
-            unfinished[-1].append(word)
-            if word.startswith('"') and (embedded := _EMBEDDED.search(word)):
-                yield from _commands(embedded[1])
-    yield from filter(None, unfinished)
+        is_comment = word.lstrip().startswith("#")
+        if not is_comment:
+            yield word
+
+
+def _embedded_commands(word: str) -> Iterator[list[str]]:
+    """Yield the commands within a quoted string. Any other word has none."""
+    if not word.startswith('"'):
+        return
+    embedded = _EMBEDDED.search(word)
+    if embedded is not None:
+        yield from _commands(embedded["code"])

@@ -40,10 +40,16 @@ class Destination(NamedTuple):
     table: str
     prefix: IPv4Network
 
+    @property
+    def is_default(self) -> bool:
+        """Whether this is the destination of a default route."""
+        return self.prefix.prefixlen == 0
+
 
 class _Route(NamedTuple):
     destination: Destination
     next_hops: set[IPv4Address]
+    is_backup: bool
 
 
 class StaticRoutes:
@@ -86,16 +92,19 @@ class StaticRoutes:
 
     def is_connected(self, destination: Destination) -> bool:
         """Return whether a destination has a next hop in the subnet of an enabled interface."""
-        subnets = list(_subnets(interface for interface in self._interfaces if not interface.is_down))
-        return any(_is_in_any(hop, subnets) for hop in self.next_hops.get(destination, ()))
+        enabled_interfaces = [interface for interface in self._interfaces if not interface.is_down]
+        subnets = list(_subnets(enabled_interfaces))
+        hops = self.next_hops.get(destination, set())
+        return any(_is_in_any(hop, subnets) for hop in hops)
 
     def forwards(self, destination: Destination) -> bool:
         """Return whether a connected subnet or a route other than the default covers a destination."""
         if self.next_hops.get(destination):
             return True
         for route, hops in self.next_hops.items():
-            is_specific = route.table == destination.table and route.prefix.prefixlen > 0
-            if hops and is_specific and destination.prefix.subnet_of(route.prefix):
+            if not hops or route.is_default:
+                continue
+            if route.table == destination.table and destination.prefix.subnet_of(route.prefix):
                 return True
         return self.is_part_of_subnet(destination)
 
@@ -106,7 +115,8 @@ class StaticRoutes:
         routinely discarded, and so are private and reserved addresses.
         """
         prefix = destination.prefix
-        if not prefix.is_global or prefix.network_address >= MULTICAST.network_address:
+        is_multicast_or_reserved = prefix.network_address >= MULTICAST.network_address
+        if not prefix.is_global or is_multicast_or_reserved:
             return False
         if prefix.prefixlen < _SHORTEST_ALLOCATION:
             return True  # No site owns such a large network.
@@ -116,19 +126,20 @@ class StaticRoutes:
         """Return whether a prefix contains a connected subnet, or a route other than the default route."""
         networks = list(_subnets(self._interfaces))
         for route, hops in self.next_hops.items():
-            if hops and route.prefix.prefixlen > 0:
+            if hops and not route.is_default:
                 networks.append(route.prefix)
         return any(network.subnet_of(prefix) for network in networks)
 
     def _is_advertised(self, prefix: IPv4Network) -> bool:
+        """Return whether a ``network`` or ``aggregate`` statement names the address of a prefix."""
         address = re.escape(str(prefix.network_address))
         advertisement = re.compile(rf"\b(?:network|aggregate\S*)[ =]{address}\b")
         return any(advertisement.search(str(clause)) for clause, _ in statements(self._configuration))
 
     def is_part_of_subnet(self, destination: Destination) -> bool:
         """Return whether a destination is more specific than a connected subnet, and so takes its traffic."""
-        subnets = (subnet for subnet in _subnets(self._interfaces) if subnet != destination.prefix)
-        return any(map(destination.prefix.subnet_of, subnets))
+        prefix = destination.prefix
+        return any(prefix != subnet and prefix.subnet_of(subnet) for subnet in _subnets(self._interfaces))
 
     @cached_property
     def resolves_recursively(self) -> bool:
@@ -154,8 +165,8 @@ def destination_of(clause: Clause) -> Destination | None:
 
 def preferred_next_hops(clause: Clause) -> set[IPv4Address]:
     """Return the next hops of a static route, unless a distance or a preference makes it a backup route."""
-    route, match = _parse(clause), _match_route(clause)
-    if route is None or match is None or _BACKUP.search(match["rest"]):
+    route = _parse(clause)
+    if route is None or route.is_backup:
         return set()
     return route.next_hops
 
@@ -174,9 +185,8 @@ def tunnel_sources(configuration: Configuration) -> list[RoutedInterface]:
     for clause, _ in statements(configuration):
         if match := _TUNNEL_SOURCE.search(str(clause)):
             names.add(_normalised(match[1]))
-    return [
-        interface for name, interface in configuration.device.routed.items() if _normalised(name) in names
-    ]
+    interfaces = configuration.device.routed
+    return [interface for name, interface in interfaces.items() if _normalised(name) in names]
 
 
 def _normalised(interface_name: str) -> str:
@@ -193,18 +203,15 @@ def underlay_networks(switches: Sequence[Configuration], host_addresses: Iterabl
 
     If no switch shows the address of its own endpoint, the endpoints may be anywhere.
     """
-    addresses = set()
+    addresses: set[str] = set()
     for switch in switches:
-        for source in tunnel_sources(switch):
-            if re.match(_ADDRESS, source.address):
-                addresses.add(source.address.partition("/")[0])
+        addresses.update(_endpoint_addresses(switch))
     if not addresses:
         return {ANY_ADDRESS}
     addresses.update(host_addresses)
     for switch in switches:
-        for clause, _ in statements(switch):
-            if _TUNNEL_PEERS.search(str(clause)):
-                addresses.update(re.findall(_ADDRESS, clause.text))
+        addresses.update(_tunnel_peer_addresses(switch))
+
     networks = set()
     for address in addresses:
         with suppress(ValueError):  # an IPv6 address, or a keyword such as "dhcp"
@@ -212,10 +219,29 @@ def underlay_networks(switches: Sequence[Configuration], host_addresses: Iterabl
     return networks
 
 
+def _endpoint_addresses(switch: Configuration) -> Iterator[str]:
+    """Yield the IPv4 addresses of a switch's own tunnel endpoints."""
+    for source in tunnel_sources(switch):
+        address, _, _ = source.address.partition("/")
+        if re.match(_ADDRESS, address):
+            yield address
+
+
+def _tunnel_peer_addresses(switch: Configuration) -> Iterator[str]:
+    """Yield the IPv4 addresses of the remote endpoints, routing neighbours and rendezvous points."""
+    for clause, _ in statements(switch):
+        if _TUNNEL_PEERS.search(str(clause)):
+            yield from re.findall(_ADDRESS, clause.text)
+
+
 def _match_route(clause: Clause) -> re.Match[str] | None:
-    statement = " ".join((*clause.context, clause.text.removeprefix("no ")))
-    if clause.context[:1] == ("/ip route",):
-        statement = _as_statement(clause.context[-1])
+    """Match a statement against the syntax of a static route, whether or not it is negated."""
+    is_routeros_route = bool(clause.context) and clause.context[0] == "/ip route"
+    if is_routeros_route:
+        item = clause.context[-1]
+        statement = _as_statement(item)
+    else:
+        statement = " ".join((*clause.context, clause.text.removeprefix("no ")))
     return _ROUTE.fullmatch(statement)
 
 
@@ -229,7 +255,8 @@ def _parse(clause: Clause) -> _Route | None:
         next_hops = {IPv4Address(text) for text in re.findall(_ADDRESS, match["rest"])}
     except ValueError:
         return None
-    return _Route(Destination(match["table"], prefix), next_hops)
+    is_backup = _BACKUP.search(match["rest"]) is not None
+    return _Route(Destination(match["table"], prefix), next_hops, is_backup)
 
 
 def _as_statement(item: str) -> str:

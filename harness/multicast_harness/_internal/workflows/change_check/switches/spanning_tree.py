@@ -12,10 +12,11 @@ from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.port_trees import DEFAULTS
 
 _ON_BY_DEFAULT = frozenset(
-    name for name, own in DEFAULTS.items() if own.runs and "runs" not in own.unconfirmed
+    platform for platform, tree in DEFAULTS.items() if tree.runs and "runs" not in tree.unconfirmed
 )
 """The platforms that are known to run a spanning tree without any statement."""
 WHOLE_SWITCH = ""
+"""The scope of a global statement, which is used in place of a port name."""
 
 
 def ports_of(device: Device, clause: Clause, subjects: Iterable[str]) -> set[str]:
@@ -31,8 +32,14 @@ def scopes(configuration: Configuration, effect: Effect, *, negated: bool = Fals
     names: set[str] = set()
     for clause, subjects in statements(configuration):
         rule = rule_for(clause)
-        if rule is not None and rule.effect is effect and is_negated(clause) == negated:
-            names |= ports_of(configuration.device, clause, subjects) or {WHOLE_SWITCH}
+        has_effect = rule is not None and rule.effect is effect
+        if not has_effect or is_negated(clause) != negated:
+            continue
+        ports = ports_of(configuration.device, clause, subjects)
+        if ports:
+            names.update(ports)
+        else:
+            names.add(WHOLE_SWITCH)
     return names
 
 
@@ -58,12 +65,13 @@ def guarded_ports(configuration: Configuration) -> set[str]:
 
 def runs_spanning_tree(configuration: Configuration, port: str) -> bool:
     """Return whether a configuration shows that a port takes part in a spanning tree."""
-    applicable = {port, WHOLE_SWITCH}
-    if applicable & silent_scopes(configuration):
+    turned_off = silent_scopes(configuration)
+    if port in turned_off or WHOLE_SWITCH in turned_off:
         return False
     if configuration.device.platform in _ON_BY_DEFAULT:
         return True
-    return bool(applicable & scopes(configuration, Effect.RUNS_SPANNING_TREE))
+    turned_on = scopes(configuration, Effect.RUNS_SPANNING_TREE)
+    return port in turned_on or WHOLE_SWITCH in turned_on
 
 
 def statements(configuration: Configuration) -> Iterator[tuple[Clause, tuple[str, ...]]]:

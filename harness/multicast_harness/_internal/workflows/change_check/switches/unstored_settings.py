@@ -23,15 +23,15 @@ from multicast_harness._internal.ingest.configs.base.line_rules import (
     Rule,
 )
 from multicast_harness._internal.ingest.configs.base.setting_effects.routing import CONVERGENCE
-from multicast_harness._internal.site.devices import vlan_subject
-from multicast_harness._internal.site.names import is_management_port
 from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
-from multicast_harness._internal.workflows.change_check.inventory import monitors_mlag_peer
 from multicast_harness._internal.workflows.change_check.line_diff import SettingChange
-from multicast_harness._internal.workflows.change_check.losses import ConnectivityLoss
 from multicast_harness._internal.workflows.change_check.switches.change import SwitchChange
-from multicast_harness._internal.workflows.change_check.switches.fabric import is_enabled
+from multicast_harness._internal.workflows.change_check.switches.idle_subjects import (
+    disabled_subjects,
+    idle_subjects,
+)
 from multicast_harness._internal.workflows.change_check.switches.loss_findings import Finding
+from multicast_harness._internal.workflows.change_check.switches.route_changes import RouteChanges
 from multicast_harness._internal.workflows.change_check.switches.routeros_filters import is_filter_rule
 from multicast_harness._internal.workflows.change_check.switches.routeros_items import (
     is_firewall_rule,
@@ -41,10 +41,7 @@ from multicast_harness._internal.workflows.change_check.switches.routeros_items 
 )
 from multicast_harness._internal.workflows.change_check.switches.routeros_scripts import RouterOsScripts
 from multicast_harness._internal.workflows.change_check.switches.routes import (
-    Destination,
-    StaticRoutes,
     destination_of,
-    preferred_next_hops,
 )
 from multicast_harness._internal.workflows.change_check.switches.spanning_tree import (
     WHOLE_SWITCH,
@@ -56,12 +53,14 @@ from multicast_harness._internal.workflows.change_check.switches.spanning_tree i
 _HARMFUL_IF_CHANGED = frozenset({Effect.INTERRUPTS, Effect.ROUTES})
 _HARMFUL_IF_ADDED = _HARMFUL_IF_CHANGED | {Effect.RESTRICTS, Effect.LIMITS, Effect.FILTERS_BPDUS}
 _HARMFUL_IF_REMOVED = _HARMFUL_IF_CHANGED | {Effect.ENABLES, Effect.RUNS_SPANNING_TREE}
+_HARMFUL_IF_NARROWED = _HARMFUL_IF_REMOVED | {Effect.SERVES}
+_FOR_HOST_PORTS = frozenset({Effect.MARKS_EDGE, Effect.BLOCKS_BPDUS, Effect.STOPS_NEGOTIATION})
+"""The effects that are harmless on a port to a host, but may block a port to a switch."""
 _ALLOWS_LOOP = frozenset({Effect.FILTERS_BPDUS, Effect.RUNS_SPANNING_TREE})
 _SAFE_ROUTING = frozenset({Effect.TUNES, Effect.ENABLES, Effect.RESTRICTS})
 """The effects of routing statements that can be accepted even if the traffic of a VLAN is routed."""
 _MIRROR_PORT = re.compile(r"destination (?:interface )?[^\s,]+$")
 """Matches the destination of a mirror session if it is a single port."""
-_DISCARD = re.compile(r"(?<!\S)(?:null ?0?|nullroute|blackhole|discard|reject)(?!\S)", re.I)
 _NO_PATH_REMOVED = "this change is not simulated, because it cannot remove a path"
 _NO_BPDUS = "the hosts on access ports are assumed to send no BPDUs"
 
@@ -73,26 +72,35 @@ class UnstoredSettings:
     """
 
     def __init__(self, switch: SwitchChange, underlay: Callable[[], Collection[IPv4Network]]) -> None:
-        self._switch, self._underlay = switch, underlay
+        self._switch = switch
+        self._routes = RouteChanges(switch, underlay)
         changes = [change for change in switch.pair.changes if not change.setting.is_stored]
         self._changes = without_kept_properties(changes)
 
     def findings(self) -> Iterator[Finding]:
         """Yield the statements that remove a path or may remove one, and the others as assumptions."""
         for change in self._changes:
+            if is_filter_rule(change):
+                continue  # ``routeros_firewall_findings`` evaluates these rules.
             rule = rule_for(change.setting.clause)
-            if is_filter_rule(change) or self._is_irrelevant(change, rule):
-                continue
-            if self._is_harmless(change):
-                yield change.unverified(_NO_PATH_REMOVED).out_of_scope()
-            elif reason := self._side_effect(change):
-                yield change.unverified(reason)
-            elif rule is not None and (finding := self._service_finding(change, rule)):
-                yield finding
-            else:
-                yield self._effect_finding(change, rule)
+            if not self._is_irrelevant(change, rule):
+                yield self._finding(change, rule)
+
+    def _finding(self, change: SettingChange, rule: Rule | None) -> Finding:
+        """Evaluate one statement. The special cases take precedence over the table of effects."""
+        if self._is_harmless(change):
+            return change.unverified(_NO_PATH_REMOVED).out_of_scope()
+        side_effect = self._side_effect(change)
+        if side_effect:
+            return change.unverified(side_effect)
+        if rule is not None:
+            finding = self._service_finding(change, rule)
+            if finding is not None:
+                return finding
+        return self._effect_finding(change, rule)
 
     def _is_harmless(self, change: SettingChange) -> bool:
+        """Return whether a statement cannot remove a path, whatever its rule in the table of effects is."""
         return (
             self._configures_new_object(change)
             or self._is_harmless_script(change)
@@ -112,9 +120,9 @@ class UnstoredSettings:
     def _service_finding(self, change: SettingChange, rule: Rule) -> Finding | None:
         """Evaluate a static route or a withdrawn service. Return None if the table of effects decides."""
         if rule.effect is Effect.SERVES:
-            if risk := self._route_risk(change):
+            if risk := self._routes.risk(change):
                 return risk
-            if self._is_unrelated_route(change):
+            if self._routes.is_unrelated(change):
                 return change.routed(affects_cluster=False)
         if self._is_withdrawn(change, rule):
             return change.unverified("a route or service is removed, and hosts may depend on it")
@@ -128,28 +136,39 @@ class UnstoredSettings:
         if rule is None:
             return change.unverified()
         if self._may_remove_path(change, rule):
-            return change.unverified(change.setting.note or rule.reason)
-        is_guard = rule.effect is Effect.BLOCKS_BPDUS and _is_turned_on(change)
-        return change.unverified(_NO_BPDUS if is_guard else _NO_PATH_REMOVED).out_of_scope()
+            reason = change.setting.note or rule.reason
+            return change.unverified(reason)
+        adds_guard = rule.effect is Effect.BLOCKS_BPDUS and _is_turned_on(change)
+        assumption = _NO_BPDUS if adds_guard else _NO_PATH_REMOVED
+        return change.unverified(assumption).out_of_scope()
 
     def _is_irrelevant(self, change: SettingChange, rule: Rule | None) -> bool:
         """Return whether a statement cannot affect the traffic that the switch forwards today."""
         setting = change.setting
-        if rule is not None and rule.impact is Impact.NONE and setting.impact is Impact.NONE:
-            return True
-        if change.kind == "moved" and rule is not None and not _is_filter(change, rule):
-            return True  # only the order of filters matters
-        subjects = set(setting.subjects)
-        if rule is not None and (rule.impact is Impact.ON_CHANGE or _MIRROR_PORT.search(setting.clause.text)):
-            subjects = subjects or ports_of(self._switch.old, setting.clause, ())
+        if rule is not None:
+            if rule.impact is Impact.NONE and setting.impact is Impact.NONE:
+                return True
+            if change.kind == "moved" and not _is_filter(change, rule):
+                return True  # only the order of filters matters
+        subjects = self._subjects(change, rule)
         if not subjects:
-            return False
-        if subjects <= self._disabled:
+            return False  # The statement applies to the whole switch.
+        if subjects.issubset(self._disabled):
             return True
         # An idle port can still close a loop, and an unknown statement may have any effect.
         is_known = bool(setting.note) or rule is not None
         may_allow_loop = rule is not None and rule.effect in _ALLOWS_LOOP
-        return is_known and not may_allow_loop and subjects <= self._idle
+        return is_known and not may_allow_loop and subjects.issubset(self._idle)
+
+    def _subjects(self, change: SettingChange, rule: Rule | None) -> set[str]:
+        """Return the ports and VLANs to which the effect of a statement is confined, if there are any."""
+        setting = change.setting
+        if setting.subjects or rule is None:
+            return set(setting.subjects)
+        # Some global statements concern only the ports that they name.
+        if rule.impact is Impact.ON_CHANGE or _MIRROR_PORT.search(setting.clause.text):
+            return ports_of(self._switch.old, setting.clause, ())
+        return set()
 
     def _configures_new_object(self, change: SettingChange) -> bool:
         """Return whether a statement belongs to an object that the old configuration does not mention."""
@@ -158,7 +177,10 @@ class UnstoredSettings:
         statement = str(change.setting.clause).lower()
         for pattern in INDEPENDENT_OBJECTS:
             match = pattern.match(statement)
-            if match is not None and f" {match[1]} " not in self._old_text:
+            if match is None:
+                continue
+            object_name = match[1]
+            if f" {object_name} " not in self._old_text:
                 return True
         return False
 
@@ -167,102 +189,27 @@ class UnstoredSettings:
         address = virtual_address(change.setting.clause)
         if not address:
             return False
-        _, new_routes = self._routes
-        return address in new_routes.peers or address in self._switch.inventory.host_addresses
+        return address in self._routes.new.peers or address in self._switch.inventory.host_addresses
 
     def _is_harmless_script(self, change: SettingChange) -> bool:
+        """Return whether a statement belongs to a RouterOS script that cannot remove a path."""
         if self._switch.old.platform != "routeros":
             return False
         old_scripts, new_scripts = self._scripts
         scripts = old_scripts if change.kind == "removed" else new_scripts
         return scripts.is_harmless(change.setting.clause)
 
-    def _lost_route(self, change: SettingChange) -> Finding | None:
-        """Report a static route that discards reachable traffic, or no longer has a connected next hop."""
-        destination = destination_of(change.setting.clause)
-        old_routes, new_routes = self._routes
-        if destination is None or destination not in new_routes.next_hops or change.kind != "added":
-            return None
-        prefix, next_hops = destination.prefix, new_routes.next_hops[destination]
-        is_discarded = _DISCARD.search(str(change.setting.clause)) and not next_hops
-        if is_discarded and (old_routes.forwards(destination) or new_routes.is_foreign(destination)):
-            return change.unverified(f"the traffic to {prefix} is discarded on {self._switch.name}")
-        is_diverted = old_routes.forwards(destination) and old_routes.lookup(destination).isdisjoint(
-            next_hops
-        )
-        if destination not in old_routes.next_hops and (
-            is_diverted or old_routes.is_part_of_subnet(destination)
-        ):
-            return change.unverified(f"the route to {prefix} diverts a part of a subnet or route")
-        carried_traffic = old_routes.is_connected(destination) and not old_routes.is_out_of_band(destination)
-        if carried_traffic and not new_routes.is_connected(destination):
-            return self._unconnected_route(change, destination)
-        return None
-
-    def _unconnected_route(self, change: SettingChange, destination: Destination) -> Finding:
-        """Report a route without a connected next hop. It is a loss unless it may be resolved otherwise."""
-        switch = self._switch
-        _, routes = self._routes
-        next_hops = routes.next_hops[destination]
-        reason = f"the route to {destination.prefix} on {switch.name} has no next hop in a connected subnet"
-        if routes.resolves_recursively or not next_hops:
-            return change.unverified(reason)  # a route without a next hop may lead to an interface
-        for hop in next_hops:
-            hops_towards_hop = routes.lookup(Destination(destination.table, IPv4Network(hop)))
-            if hops_towards_hop - next_hops:
-                return change.unverified(reason)  # another static route leads to the next hop
-        return ConnectivityLoss(device=switch.name, reason=reason, responsible=switch.culprits([change]))
-
-    def _route_risk(self, change: SettingChange) -> Finding | None:
-        if self._is_second_default(change):
-            return change.unverified("a second default route takes a share of the routed traffic")
-        return self._lost_route(change)
-
-    def _is_second_default(self, change: SettingChange) -> bool:
-        """Return whether the default route keeps its next hops, and gains another that is not a backup."""
-        destination = destination_of(change.setting.clause)
-        if destination is None or destination.prefix.prefixlen or change.kind != "added":
-            return False
-        old_hops, new_hops = (routes.next_hops.get(destination, set()) for routes in self._routes)
-        gains_next_hop = bool(old_hops) and old_hops < new_hops
-        return gains_next_hop and bool(preferred_next_hops(change.setting.clause) - old_hops)
-
-    def _is_unrelated_route(self, change: SettingChange) -> bool:
-        """Return whether a static route is not withdrawn, and cannot divert the traffic within a VLAN."""
-        destination = destination_of(change.setting.clause)
-        if destination is None or self._switch.inventory.is_routed_without_overlay:
-            return False
-        old, new = self._routes
-        is_new = destination not in old.next_hops
-        is_default = destination.prefix.prefixlen == 0
-        if old.is_out_of_band(destination) and new.is_out_of_band(destination) and is_default:
-            return True
-        carried_traffic = not is_new and not old.is_out_of_band(destination)
-        if carried_traffic and not self._keeps_next_hops(destination):
-            return False
-        # A routing protocol can supply a default route, but tunnel endpoints have more specific routes.
-        if is_new and is_default:
-            return True
-        return not any(destination.prefix.overlaps(network) for network in self._underlay())
-
-    def _keeps_next_hops(self, destination: Destination) -> bool:
-        """Return whether an existing route, or a covering route that replaces it, keeps all its next hops."""
-        old, new = self._routes
-        old_hops = old.next_hops[destination]
-        if not old_hops:  # The route leads to an interface, so only the route itself can be compared.
-            return destination in new.next_hops
-        return old_hops <= new.lookup(destination)
-
     def _may_remove_route(self, change: SettingChange, rule: Rule | None) -> bool:
         """Return whether a routing statement can remove a path that is being checked."""
         inventory = self._switch.inventory
-        if inventory.is_routed:
-            if rule is None or rule is CONVERGENCE or rule.effect not in _SAFE_ROUTING:
-                return True
-            return self._may_remove_path(change, rule)
-        if inventory.only_vlan is not None:
+        if not inventory.is_routed and inventory.only_vlan is not None:
             return False  # The traffic within the selected VLAN crosses no router.
-        return rule is None or self._may_remove_path(change, rule)
+        if rule is None:
+            return True
+        is_safe_if_routed = rule.effect in _SAFE_ROUTING and rule is not CONVERGENCE
+        if inventory.is_routed and not is_safe_if_routed:
+            return True
+        return self._may_remove_path(change, rule)
 
     def _is_harmless_list_entry(self, change: SettingChange) -> bool:
         """Return whether a RouterOS list gains or loses an entry in a way that all its users tolerate.
@@ -278,41 +225,57 @@ class UnstoredSettings:
             rule = rule_for(clause)
             # A rule that excludes the list matches more traffic if the list loses an entry.
             is_extended = _is_turned_on(change) != is_excluded
-            harmful = _HARMFUL_IF_ADDED if is_extended else {*_HARMFUL_IF_REMOVED, Effect.SERVES}
-            if rule is None or rule.effect in harmful:
+            harmful_effects = _HARMFUL_IF_ADDED if is_extended else _HARMFUL_IF_NARROWED
+            if rule is None or rule.effect in harmful_effects:
                 return False
         return True
 
     def _may_remove_path(self, change: SettingChange, rule: Rule) -> bool:
+        """Return whether adding, removing or moving a statement can remove a path, given its rule."""
         effect = rule.effect
+        # A statement without an effect gets here only if another one depends on it. For example, a RADIUS
+        # server has an impact if ports authenticate.
         if change.kind == "moved" or effect is Effect.NONE:
-            return True  # such as a RADIUS server, which has an impact only because ports authenticate
-        is_other_variant = effect is Effect.RUNS_SPANNING_TREE and self._is_replaced(change, rule)
-        if is_other_variant or (effect is Effect.ENABLES and self._is_extended(change)):
+            return True
+        if effect is Effect.RUNS_SPANNING_TREE and self._is_replaced(change, rule):
+            return False  # Another variant of the spanning tree takes over.
+        if effect is Effect.ENABLES and self._is_extended(change):
             return False
-        if not _is_turned_on(change):
-            is_stricter = effect is Effect.LIMITS and self._remains(change, rule)
-            return effect in _HARMFUL_IF_REMOVED or is_stricter
-        if effect in {Effect.MARKS_EDGE, Effect.BLOCKS_BPDUS, Effect.STOPS_NEGOTIATION}:
-            return self._may_block_switch(change, effect)
-        return effect in _HARMFUL_IF_ADDED or self._is_harmful_list_entry(change, rule)
+        if _is_turned_on(change):
+            return self._is_harmful_addition(change, rule)
+        return self._is_harmful_removal(change, rule)
+
+    def _is_harmful_addition(self, change: SettingChange, rule: Rule) -> bool:
+        if rule.effect in _FOR_HOST_PORTS:
+            return self._may_block_switch(change, rule.effect)
+        return rule.effect in _HARMFUL_IF_ADDED or self._is_harmful_list_entry(change, rule)
+
+    def _is_harmful_removal(self, change: SettingChange, rule: Rule) -> bool:
+        if rule.effect is Effect.LIMITS:
+            # A feature that loses only some of its statements can become stricter.
+            return self._remains(change, rule)
+        return rule.effect in _HARMFUL_IF_REMOVED
 
     def _is_harmful_list_entry(self, change: SettingChange, rule: Rule) -> bool:
         """Return whether an added statement extends a list in which a permit entry can remove a path."""
         list_names = defined_names(change.setting.clause)
         if rule.impact is Impact.ROUTING:
-            return not self._denied_lists.isdisjoint(list_names)
-        return bool(list_names) and self._filter_lists.isdisjoint(list_names)
+            return any(name in self._denied_lists for name in list_names)
+        if not list_names:
+            return False
+        only_permits_more = any(name in self._filter_lists for name in list_names)
+        return not only_permits_more
 
     def _is_replaced(self, change: SettingChange, rule: Rule) -> bool:
         """Return whether the change adds another statement of the same rule to the same block."""
         context = change.setting.clause.context
         if not context:
             return False
-        for other in self._changes:
-            clause = other.setting.clause
-            is_enabled_in_block = other.kind == "added" and _is_turned_on(other) and clause.context == context
-            if is_enabled_in_block and rule_for(clause) is rule:
+        for candidate in self._changes:
+            clause = candidate.setting.clause
+            if candidate.kind != "added" or is_negated(clause):
+                continue
+            if clause.context == context and rule_for(clause) is rule:
                 return True
         return False
 
@@ -324,10 +287,11 @@ class UnstoredSettings:
         replacement = self._switch.replacement(change)
         if replacement is None:
             return False
-        # The list is the last word of the statement.
-        old_vlans = listed_vlans(clause.text.rpartition(" ")[2])
-        new_vlans = listed_vlans(replacement.setting.clause.text.rpartition(" ")[2])
-        return old_vlans is not None and new_vlans is not None and set(old_vlans) <= set(new_vlans)
+        old_vlans = _trailing_vlans(change)
+        new_vlans = _trailing_vlans(replacement)
+        if old_vlans is None or new_vlans is None:
+            return False
+        return old_vlans.issubset(new_vlans)
 
     def _has_longer_flood_list(self, old_words: set[str]) -> bool:
         """Return whether a new statement contains all words, and so all VTEPs, of a removed flood list."""
@@ -346,17 +310,16 @@ class UnstoredSettings:
         list, and a static route that keeps its next hops.
         """
         provides_routes = rule.impact is Impact.ROUTING and rule.effect is Effect.ENABLES
-        if _is_turned_on(change) or not (rule.effect is Effect.SERVES or provides_routes):
+        is_service = rule.effect is Effect.SERVES or provides_routes
+        if not is_service or _is_turned_on(change):
             return False
-        if (destination := destination_of(change.setting.clause)) is not None:
-            old_routes, new_routes = self._routes
-            if destination not in new_routes.next_hops:
-                return True
-            old_hops = old_routes.next_hops.get(destination, set())
-            return not old_hops.issubset(new_routes.next_hops[destination])
+        destination = destination_of(change.setting.clause)
+        if destination is not None:
+            return self._routes.is_withdrawn(destination)
         return not self._is_extended(change)
 
     def _breaks_other_feature(self, change: SettingChange) -> bool:
+        """Return whether a change stops a statement of the new configuration from working."""
         remaining = (clause for clause, _ in statements(self._switch.pair.new))
         return breaks_any(change.setting.clause, remaining, is_turned_on=_is_turned_on(change))
 
@@ -367,8 +330,8 @@ class UnstoredSettings:
 
     def _may_block_switch(self, change: SettingChange, effect: Effect) -> bool:
         """Return whether a setting that suits only hosts may now apply to a port that leads to a switch."""
-        switch, setting = self._switch, change.setting
-        ports = ports_of(switch.pair.new.device, setting.clause, setting.subjects)
+        setting = change.setting
+        ports = ports_of(self._switch.pair.new.device, setting.clause, setting.subjects)
         if effect is Effect.MARKS_EDGE:
             # An edge port is a risk only if a global filter or guard applies to all edge ports.
             if WHOLE_SWITCH in self._scopes[Effect.FILTERS_BPDUS]:
@@ -376,12 +339,16 @@ class UnstoredSettings:
             if WHOLE_SWITCH not in self._scopes[Effect.BLOCKS_BPDUS]:
                 return False
         elif not ports:
-            # A global guard applies to the edge ports. A digit suggests a port list that was not parsed.
-            has_port_list = any(
-                character.isdigit() for character in setting.clause.text.replace("layer2", "")
-            )
-            ports = set(switch.old_ports) if has_port_list else self._scopes[Effect.MARKS_EDGE]
-        return any(map(self._may_lead_to_switch, ports))
+            ports = self._ports_under_global_guard(setting.clause.text)
+        return any(self._may_lead_to_switch(port) for port in ports)
+
+    def _ports_under_global_guard(self, statement: str) -> set[str]:
+        """Return the ports to which a guard may apply if its statement names no known port."""
+        # A digit suggests a port list that was not parsed, unless it is part of the keyword "layer2".
+        may_list_ports = any(character.isdigit() for character in statement.replace("layer2", ""))
+        if may_list_ports:
+            return set(self._switch.old_ports)
+        return self._scopes[Effect.MARKS_EDGE]
 
     def _may_lead_to_switch(self, name: str) -> bool:
         """Return whether a port is a known link between switches, or a trunk to an unknown device."""
@@ -390,22 +357,21 @@ class UnstoredSettings:
             return False
         port = switch.new_ports[name]
         group_name = port.lag or name
-        is_trunk = switch.new_ports.get(group_name, port).mode == "trunk"
         end = (switch.name, group_name)
-        return end in switch.inventory.link_ports or (is_trunk and end not in switch.inventory.node_ports)
+        if end in switch.inventory.link_ports:
+            return True
+        is_trunk = switch.new_lag_or_port(port).mode == "trunk"
+        return is_trunk and end not in switch.inventory.node_ports
 
     @cached_property
     def _scopes(self) -> dict[Effect, set[str]]:
+        """The edge ports and the ports with a BPDU guard or filter after the change, by effect."""
         effects = (Effect.MARKS_EDGE, Effect.BLOCKS_BPDUS, Effect.FILTERS_BPDUS)
         return {effect: scopes(self._switch.pair.new, effect) for effect in effects}
 
     @cached_property
     def _scripts(self) -> tuple[RouterOsScripts, RouterOsScripts]:
         return RouterOsScripts(self._switch.pair.old), RouterOsScripts(self._switch.pair.new)
-
-    @cached_property
-    def _routes(self) -> tuple[StaticRoutes, StaticRoutes]:
-        return StaticRoutes(self._switch.pair.old), StaticRoutes(self._switch.pair.new)
 
     @cached_property
     def _old_text(self) -> str:
@@ -423,8 +389,10 @@ class UnstoredSettings:
         for clause, subjects in statements(self._switch.pair.new):
             if is_negated(clause):
                 continue
-            for subject in subjects or (WHOLE_SWITCH,):
-                active.add((rule_for(clause), subject))
+            rule = rule_for(clause)
+            places = subjects or (WHOLE_SWITCH,)
+            for place in places:
+                active.add((rule, place))
         return active
 
     @cached_property
@@ -439,14 +407,19 @@ class UnstoredSettings:
             names.update(defined_names(clause))
         for clause, _ in statements(self._switch.pair.new):
             if "match" in clause.text:
+                # Every word of a "match" statement counts as a possible name of a list.
                 names -= set(clause.text.lower().split())
         return names
 
     @cached_property
     def _nat_lists(self) -> set[str]:
         """The access lists that select the traffic which is translated."""
-        clauses = (clause for clause, _ in statements(self._switch.pair.new))
-        return set(filter(None, map(nat_list, clauses)))
+        names = set()
+        for clause, _ in statements(self._switch.pair.new):
+            name = nat_list(clause)
+            if name:
+                names.add(name)
+        return names
 
     @cached_property
     def _denied_lists(self) -> set[str]:
@@ -454,55 +427,26 @@ class UnstoredSettings:
         # Every word of such a clause counts as a possible name of a list.
         words: set[str] = set()
         for clause, _ in statements(self._switch.pair.new):
-            if clause.context and "deny" in clause.context[0].split():
+            outermost_block = clause.context[0] if clause.context else ""
+            if "deny" in outermost_block.split():
                 words.update(clause.text.lower().split())
         return words
 
     @cached_property
     def _disabled(self) -> set[str]:
-        """The interfaces that are down or deleted after the change, and the management ports."""
-        switch = self._switch
-        names = {
-            name for name in (*switch.old_ports, *switch.new_ports) if not is_enabled(switch.new_ports, name)
-        }
-        for device in (switch.old, switch.new):
-            for name, interface in device.routed.items():
-                if interface.vlan is not None:
-                    continue
-                is_off = name not in switch.new.routed or switch.new.routed[name].is_down
-                # A management port matters to traffic only if the MLAG peers monitor each other there.
-                is_separate = is_management_port(name) and not monitors_mlag_peer(switch.pair.old)
-                if (is_off and name not in switch.new_ports) or is_separate:
-                    names.add(name)
-        return names
+        return disabled_subjects(self._switch)
 
     @cached_property
     def _idle(self) -> set[str]:
         """The ports, interfaces and VLANs that carry no traffic before or after the change."""
-        return self._disabled | self._idle_interfaces() | set(map(vlan_subject, self._idle_vlans()))
+        return self._disabled | idle_subjects(self._switch)
 
-    def _idle_interfaces(self) -> set[str]:
-        switch = self._switch
-        idle = {*switch.old_ports, *switch.new_ports, *switch.pair.new.device.ports, *switch.new.routed}
-        for name, port in switch.old_ports.items():
-            group = switch.old_ports.get(port.lag, port)
-            if switch.usage(name).may_have_host and switch.inventory.is_selected(group):
-                idle.discard(name)
-        # A renamed port is in use if it was in use under its old name.
-        idle -= {name for name, old_name in switch.pair.old_names.items() if old_name not in idle}
-        for interface in switch.old_addresses.values():
-            idle -= {interface.name, interface.parent}
-        return idle
 
-    def _idle_vlans(self) -> set[int]:
-        switch = self._switch
-        vlans = {*switch.old.vlans, *switch.old.named, *switch.new.vlans, *switch.new.named}
-        deleted = {vlan for vlan in switch.old.vlans if vlan not in switch.pair.new.device.named}
-        for address, interface in switch.old_addresses.items():
-            # The gateway of a renumbered VLAN still needs its settings.
-            if address in switch.new_addresses and interface.vlan is not None:
-                deleted.discard(interface.vlan)
-        return (vlans - switch.inventory.active_vlans) | deleted
+def _trailing_vlans(change: SettingChange) -> set[int] | None:
+    """Return the VLANs that the last word of a statement lists, or None if that word is not a VLAN list."""
+    _, _, last_word = change.setting.clause.text.rpartition(" ")
+    vlans = listed_vlans(last_word)
+    return None if vlans is None else set(vlans)
 
 
 def _is_filter(change: SettingChange, rule: Rule) -> bool:
