@@ -8,6 +8,7 @@ from dataclasses import fields, replace
 from typing import NamedTuple
 
 from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.ingest.configs.base.ports import parse_port_list
 from multicast_harness._internal.ingest.configs.unmodelled import CONSUMED, UNMODELLED
 from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
 from multicast_harness._internal.site.devices import Device, Feature, Groups, State, vlan_subject
@@ -169,9 +170,23 @@ def _is_behind_one_trunk(switch: SwitchChange, vlan: int) -> bool:
     return len(ports) == 1 and ports[0].is_trunk
 
 
-def _only_adds_ports(old_ports: object, new_ports: object) -> bool:
-    """Return whether a list of router ports is only extended."""
-    return str(new_ports).startswith(str(old_ports))
+def _only_adds_ports(old_list: object, new_list: object) -> bool:
+    """Return whether a new list of router ports contains every port of the old list."""
+    return _listed_ports(str(old_list)).issubset(_listed_ports(str(new_list)))
+
+
+def _listed_ports(text: str) -> set[str]:
+    """Return the ports of a list such as ``1/1/1-4, lag 3``. An item that is not a range is one port."""
+    ports: set[str] = set()
+    if not text:
+        return ports
+    for item in text.split(", "):
+        expanded = parse_port_list(item)
+        if expanded:
+            ports.update(expanded)
+        else:
+            ports.add(item)
+    return ports
 
 
 def _unexercised_setting(name: str) -> _UnsimulatedDifference:
