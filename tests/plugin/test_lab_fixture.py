@@ -4,6 +4,7 @@ import re
 import shlex
 
 import pytest
+from multicast_harness._internal.engine.kernels import cache
 from multicast_harness._internal.engine.netns import NetnsBackend
 from multicast_harness._internal.errors import HostError
 
@@ -45,12 +46,27 @@ def project(pytester):
     return pytester
 
 
-@pytest.mark.lab
-def test_results_and_the_report_of_a_failure(project):
+@pytest.fixture
+def real_time_labs():
     try:
         NetnsBackend().check_host()
     except HostError as error:
         pytest.skip(str(error))
+
+
+@pytest.mark.lab
+@pytest.mark.usefixtures("real_time_labs")
+@pytest.mark.parametrize(("options", "notes"), [((), 1), (("--harness-backend=netns",), 0)])
+def test_fallback_to_real_time_is_noted_once(project, monkeypatch, tmp_path, options, notes):
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
+    result = project.runpytest("-k", "seeds", *options)
+    result.assert_outcomes(passed=2)
+    assert " ".join(result.stdout.str().split()).count(cache.BUILD) == notes
+
+
+@pytest.mark.lab
+@pytest.mark.usefixtures("real_time_labs")
+def test_results_and_the_report_of_a_failure(project):
     result = project.runpytest("--harness-backend=netns")
     result.assert_outcomes(passed=2, failed=1, errors=2)
     output = result.stdout.str()

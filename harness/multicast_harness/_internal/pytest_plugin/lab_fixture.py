@@ -24,7 +24,13 @@ from multicast_harness._internal.pytest_plugin.lab_results import (
     labs_folder,
     recorder_of,
 )
-from multicast_harness._internal.pytest_plugin.shared import ASSUMPTIONS, FIXTURE, SEARCH_FIXTURE, START_KEY
+from multicast_harness._internal.pytest_plugin.shared import (
+    ASSUMPTIONS,
+    FIXTURE,
+    SEARCH_FIXTURE,
+    START_KEY,
+    tell,
+)
 from multicast_harness._internal.scenario.variant_path import split
 from multicast_harness._internal.workflows.testing.lab import Lab, open_lab
 
@@ -121,6 +127,11 @@ def reporting_errors(config: pytest.Config) -> Iterator[None]:
         raise pytest.fail.Exception(str(error), pytrace=False) from None
 
 
+def note_real_time(config: pytest.Config) -> None:
+    """Report once, in the terminal summary, that the default backend has fallen back to real time."""
+    tell(config, backends.describe_missing_kernel("the labs ran in real time and cannot be replayed exactly"))
+
+
 def provide(
     request: pytest.FixtureRequest, opener: Callable[..., AbstractContextManager[Lab]] | None = None
 ) -> Iterator[Lab]:
@@ -132,6 +143,8 @@ def provide(
         stack.callback(recorder_of(config).save, item)
         with reporting_errors(config):
             lab = stack.enter_context((opener or open_lab)(scenario, **options))
+        if options["backend"] is None and lab.backend != backends.VIRTUAL:
+            note_real_time(config)
         attach(item, lab.folder, replay=_replay(item, lab))
         item.stash[_LAB_KEY] = lab
         stack.callback(item.stash.__delitem__, _LAB_KEY)

@@ -7,6 +7,7 @@ import sys
 import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, nullcontext, suppress
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -114,6 +115,7 @@ class FaultSearch:
                 allow_programs=config.getoption("--harness-allow-programs")
                 or config.getini("harness_allow_programs"),
                 on_progress=self._show_progress,
+                on_real_time=partial(lab_fixture.note_real_time, config),
                 **options,
             )
         result.strict = config.getoption("--harness-strict")

@@ -6,9 +6,7 @@ from collections.abc import Iterable
 
 import click
 
-from multicast_harness._internal.engine.kernels.support import is_supported_host
 from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.terminal import fit_terminal
 
 REPLICA_LIMITS = "the lab runs in real time, which takes minutes, and may lack VLANs and bonds"
@@ -22,8 +20,5 @@ def show_preliminary(lines: Iterable[str]) -> None:
 
 def note_missing_kernel(consequence: str) -> None:
     """Print the consequence and the remedy on stderr, unless the kernel runs on this host."""
-    try:
-        backends.create(backends.VIRTUAL).check_host()
-    except HostError as error:
-        remedy = f"; fix: {error.cure}" if is_supported_host() else ""
-        click.echo(fit_terminal(f"note: {error.missing}, so {consequence}{remedy}", err=True), err=True)
+    if note := backends.describe_missing_kernel(consequence):
+        click.echo(fit_terminal(note, err=True), err=True)

@@ -120,6 +120,21 @@ def default_for_replicas() -> str:
     return first_available((DEFAULT,))
 
 
+def describe_missing_kernel(consequence: str) -> str:
+    """Return a note that states why there is no virtual time, the consequence and the remedy.
+
+    Return an empty string if the kernel runs on this host.
+    """
+    from multicast_harness._internal.engine.kernels.support import is_supported_host  # noqa: PLC0415  needed only for this note
+
+    try:
+        create(VIRTUAL).check_host()
+    except HostError as error:
+        remedy = f"; fix: {error.cure}" if is_supported_host() else ""
+        return f"note: {error.missing}, so {consequence}{remedy}"
+    return ""
+
+
 def without_backend_option(message: str) -> str:
     """Adapt the error of a real-time lab to a command that has no ``--backend``.
 
