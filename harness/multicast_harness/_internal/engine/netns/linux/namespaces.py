@@ -12,7 +12,8 @@ import errno
 import os
 import resource
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
+from functools import cache
 from pathlib import Path
 
 from multicast_harness._internal.errors import HostError
@@ -29,6 +30,27 @@ host.
 _NO_IPV6 = Path("/proc/sys/net/ipv6/conf/default/disable_ipv6")
 _BRIDGE_NETFILTER = Path("/proc/sys/net/bridge")
 _THIS_NAMESPACE = "/proc/thread-self/ns/net"
+_IPV4_SETTINGS = Path("/proc/sys/net/ipv4/conf")
+_KERNEL_DEFAULTS = {
+    "forwarding": "0",
+    "rp_filter": "0",
+    "promote_secondaries": "0",
+    "force_igmp_version": "0",
+    "ignore_routes_with_linkdown": "0",
+    "proxy_arp": "0",
+    "arp_accept": "0",
+    "arp_announce": "0",
+    "arp_filter": "0",
+    "arp_ignore": "0",
+    "arp_notify": "0",
+    "accept_redirects": "1",
+    "send_redirects": "1",
+}
+"""The IPv4 settings that a new namespace inherits from the host, and that distributions or servers change.
+
+For example, systemd enables rp_filter and promote_secondaries, and Docker enables forwarding. Forwarding
+comes first, because changing it also changes accept_redirects.
+"""
 
 
 def setns(fd: int) -> None:
@@ -48,7 +70,8 @@ def create_namespace() -> int:
     """Create a network namespace and return its only descriptor (close-on-exec).
 
     The calling thread remains in its original namespace. The new namespace contains only ``lo``, which is
-    down. Raises HostError if the operation is not permitted or a system limit is reached.
+    down. It has the kernel's default IPv4 settings, rather than the host's. Raises HostError if the operation
+    is not permitted or a system limit is reached.
     """
     with creating_namespaces() as create:
         return create()
@@ -68,6 +91,9 @@ def creating_namespaces() -> Iterator[Callable[[], int]]:
             unshare(CLONE_NEWNET)
         except OSError as error:
             raise _host_error(error) from error
+        for path, value in _find_inherited_settings():
+            with suppress(OSError):  # the lab reports a read-only /proc/sys when it needs a setting
+                path.write_text(value, encoding="ascii")
         return current_namespace()
 
     home = current_namespace()
@@ -76,6 +102,22 @@ def creating_namespaces() -> Iterator[Callable[[], int]]:
     finally:
         setns(home)
         os.close(home)
+
+
+@cache
+def _find_inherited_settings() -> tuple[tuple[Path, str], ...]:
+    """Return the file and the default value of each setting that is changed in the current, new namespace.
+
+    All new namespaces inherit the same values, so only the first namespace is examined.
+    """
+    changed = []
+    for name, default in _KERNEL_DEFAULTS.items():
+        for scope in ("all", "default"):
+            path = _IPV4_SETTINGS / scope / name
+            with suppress(OSError):  # this kernel lacks the setting
+                if path.read_text(encoding="ascii").strip() != default:
+                    changed.append((path, default))
+    return tuple(changed)
 
 
 @contextmanager
