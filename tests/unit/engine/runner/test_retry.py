@@ -212,6 +212,23 @@ def test_delayed_failure_is_final_only_if_the_model_confirms_it(tmp_path, profil
     assert (plan_retry(request_of(plan), delayed) is not None) is retried
 
 
+@pytest.mark.parametrize(
+    ("delay_s", "lost", "retried"), [(0.05, False, False), (0.05, True, True), (1.0, False, True)]
+)
+def test_failure_of_the_installed_corosync_is_final_after_a_short_delay(tmp_path, delay_s, lost, retried):
+    failed = predict(plan_without_querier(tmp_path, "class-c")).outcome
+    file = tmp_path / "cluster.scenario.yaml"
+    file.write_text(
+        "scenario: A cluster\nsource: a test\nduration: 60s\n"
+        "network: {switches: {sw: {profile: class-c}}, nodes: {n: {count: 2, on: sw}}}\n"
+        "traffic: {ring: {corosync: all, tool: system, token: 3s}}\n"
+    )
+    plan = build(load(file).variants[0])
+    delayed = replace(failed, plan=plan, virtual=False, delay_s=delay_s, lost=lost, impairments="a delay")
+
+    assert (plan_retry(request_of(plan), delayed) is not None) is retried
+
+
 @pytest.fixture
 def attempts(pool, make_plan):
     """Return the folders of a disturbed run and of its retry."""

@@ -2,6 +2,7 @@
 
 A run is retried if the test host disturbed it (see ``HostDisturbance``), and the result was not as expected.
 A failure is final despite scheduling delays if the model, which has no delays, predicts the same verdicts.
+A failure of the installed corosync is final if the delays were too short for the cluster to notice.
 A run without expectations is retried if frames were dropped or a delay exceeded the request's limit.
 A lab that ends with an error, such as a timeout, is retried only if the host was suspended.
 
@@ -50,6 +51,11 @@ MAX_VIRTUAL_DELIVERIES = 1_000_000.0
 """The maximum number of datagram deliveries for a retry in virtual time.
 
 This many deliveries take one or two minutes of CPU time. Larger runs are retried in real time.
+"""
+UNNOTICED_TOKEN_SHARE = 0.2
+"""The share of the token timeout below which a delay has no lasting effect on corosync.
+
+By default, corosync retransmits the token, and kronosnet pings a link, after about a quarter of the timeout.
 """
 
 
@@ -155,7 +161,25 @@ def _may_depend_on_load(request: RunRequest, outcome: Outcome) -> bool:
     if outcome.status is Status.INCONCLUSIVE:
         return True
     is_disturbed_failure = outcome.exit_code is ExitCode.FAILED and bool(describe_disturbance(outcome))
-    return is_disturbed_failure and not _fails_without_delays(outcome)
+    if not is_disturbed_failure or _is_unnoticed_by_corosync(outcome):
+        return False
+    return not _fails_without_delays(outcome)
+
+
+def _is_unnoticed_by_corosync(outcome: Outcome) -> bool:
+    """Return whether a run of the installed corosync was only delayed, and too briefly to affect the cluster.
+
+    The model cannot confirm the failure of such a run. The run takes minutes, so some delay is almost
+    certain, and a retry cannot be slower than real time.
+    """
+    clusters = _installed_clusters(outcome.plan)
+    if not clusters or outcome.plan.programs or outcome.lost or not outcome.delay_s:
+        return False
+    return all(outcome.delay_s < UNNOTICED_TOKEN_SHARE * cluster.token_s for cluster in clusters)
+
+
+def _installed_clusters(plan: Plan) -> list[PlanCorosync]:
+    return [tool for tool in plan.tools if isinstance(tool, PlanCorosync) and tool.made is Made.SYSTEM]
 
 
 def _fails_without_delays(outcome: Outcome) -> bool:
@@ -196,7 +220,7 @@ def _is_expensive(plan: Plan) -> bool:
 
     A plan is expensive if it delivers very many datagrams, or if it runs the real corosync, which busy-waits.
     """
-    waits = any(isinstance(tool, PlanCorosync) and tool.made is Made.SYSTEM for tool in plan.tools)
+    waits = bool(_installed_clusters(plan))
     return waits or load.deliveries_per_second(plan) * plan.duration_s > MAX_VIRTUAL_DELIVERIES
 
 
