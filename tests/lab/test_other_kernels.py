@@ -15,9 +15,10 @@ from typing import Any
 
 import pytest
 from multicast_harness._internal import cli
+from multicast_harness._internal.engine.child_process import call_in_child
 from multicast_harness._internal.engine.netns.hosts import kernel_report_filter
 from multicast_harness._internal.engine.netns.links import losses
-from multicast_harness._internal.engine.netns.linux import messages
+from multicast_harness._internal.engine.netns.linux import messages, namespaces, userns
 from multicast_harness._internal.engine.netns.workloads import traffic
 from multicast_harness._internal.errors import ExitCode
 
@@ -86,6 +87,7 @@ def test_doctor_lists_features_unavailable_on_kernel(capsys: pytest.CaptureFixtu
     told = capsys.readouterr().out
     assert "NO   nftables egress hook (frame loss on links): the kernel rejected" in told
     assert FIX in told
+    assert "CONFIG_NF_TABLES_NETDEV" in told
     assert "nodes cannot use the 'host' key" in told
 
 
@@ -114,6 +116,23 @@ def test_missing_device_type_error_suggests_modprobe(
     assert "fix: use a kernel with CONFIG_NET_NS" in told
     assert cli.execute(["doctor"]) is ExitCode.HOST_CANNOT
     assert "modprobe veth bridge" in capsys.readouterr().out
+
+
+@pytest.mark.quick
+def test_new_namespaces_do_not_keep_inherited_settings(monkeypatch: pytest.MonkeyPatch) -> None:
+    # A test must not change the host's settings, so it changes the default to a value that no host has.
+    monkeypatch.setitem(namespaces._KERNEL_DEFAULTS, "arp_ignore", "7")
+
+    def read_settings() -> list[str]:
+        namespaces._find_inherited_settings.cache_clear()
+        userns.isolate()
+        values = []
+        for scope in ("all", "default"):
+            with namespaces.inside(namespaces.create_namespace()):
+                values.append(Path(f"/proc/sys/net/ipv4/conf/{scope}/arp_ignore").read_text("ascii"))
+        return values
+
+    assert call_in_child(read_settings) == ["7\n", "7\n"]
 
 
 def test_missing_pidfd_support_is_reported_before_build(

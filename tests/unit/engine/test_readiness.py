@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 from multicast_harness._internal.engine import readiness
-from multicast_harness._internal.engine.host_checks import COROSYNC, VIRTUAL_TIME, Finding
+from multicast_harness._internal.engine.host_checks import BONDING, COROSYNC, VIRTUAL_TIME, VLANS, Finding
 from multicast_harness._internal.engine.kernels import cache
 from multicast_harness._internal.errors import HostError
 
@@ -30,6 +30,17 @@ def test_each_use_names_the_remedies_that_it_needs(missing, remedies, monkeypatc
     assert [use.cure for use in uses] == remedies
     assert [use.ok for use in uses] == [not remedy for remedy in remedies]
     assert not any(use.needed for use in uses)
+
+
+def test_limits_in_real_time_name_only_the_devices_that_the_kernel_lacks():
+    results = {VIRTUAL_TIME: False, VLANS: True, BONDING: False}
+    checks = [Finding(name=name, ok=ok, detail="") for name, ok in results.items()]
+
+    _, faults, fixes = readiness.assess_uses(checks)
+
+    for use in (faults, fixes):
+        assert BONDING in use.cost
+        assert "VLAN" not in use.cost
 
 
 def test_copied_kernel_without_execute_permission_needs_no_rebuild(tmp_path):

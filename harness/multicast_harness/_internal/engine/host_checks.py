@@ -27,6 +27,9 @@ if TYPE_CHECKING:
 
 COROSYNC = "corosync"
 VIRTUAL_TIME = "virtual time"
+VLANS = "802.1Q VLANs"
+VLAN_FILTERING = "bridge VLAN filtering"
+BONDING = "bonding"
 FDS_PER_NODE = 6
 """The number of file descriptors that a lab needs per node.
 
@@ -167,18 +170,31 @@ _SWITCH = "probe"
 _PORT = "p1"
 _HOST = "n1"
 _HOST_FEATURES = (
-    ("802.1Q VLANs", "8021q", "ip link add link v0 name v0.2 type vlan id 2"),
-    ("bonding", "bonding", "ip link add name b0 type bond"),
-    ("netem", "sch_netem", "tc qdisc add dev v0 root netem delay 1ms"),
+    (VLANS, "CONFIG_VLAN_8021Q (modprobe 8021q)", "ip link add link v0 name v0.2 type vlan id 2"),
+    (VLAN_FILTERING, "CONFIG_BRIDGE_VLAN_FILTERING", "ip link add name br0 type bridge vlan_filtering 1"),
+    (BONDING, "CONFIG_BONDING (modprobe bonding)", "ip link add name b0 type bond"),
+    ("netem", "CONFIG_NET_SCH_NETEM (modprobe sch_netem)", "tc qdisc add dev v0 root netem delay 1ms"),
+    (
+        "nftables firewalls",
+        "CONFIG_NF_TABLES_INET",
+        "nft table inet t { chain c { type filter hook input priority 0 ; } ; }",
+    ),
     (
         "NAT",
-        "nft_masq",
+        "CONFIG_NF_TABLES_IPV4, CONFIG_NFT_NAT and CONFIG_NFT_MASQ (modprobe nft_masq)",
         "nft table ip t { chain c { type nat hook postrouting priority 100 ; masquerade ; } ; }",
     ),
-    ("IP sets", "ip_set_hash_ip", "ipset create s hash:ip"),
-    ("IPsec policies", "xfrm_user", "ip xfrm policy add dst 10.9.0.0/24 dir out action block"),
+    ("IP sets", "CONFIG_IP_SET_HASH_IP (modprobe ip_set_hash_ip)", "ipset create s hash:ip"),
+    (
+        "IPsec policies",
+        "CONFIG_XFRM_USER (modprobe xfrm_user)",
+        "ip xfrm policy add dst 10.9.0.0/24 dir out action block",
+    ),
 )
-"""Kernel features for the ``linux`` key, each with its module and a command that needs it."""
+"""Kernel features for the ``linux`` key, each with its kernel options and a command that needs it.
+
+The kernel normally loads modules on demand, so a failure more often means that an option is not set.
+"""
 _MRT_INIT = 200
 _USE_VIRTUAL = "or use --backend virtual"
 
@@ -381,7 +397,7 @@ def _probe_host_features() -> Iterator[Finding]:
 
     with inside(create_namespace()):  # the namespace vanishes with this process
         run_commands([parse_command("ip link add name v0 type veth peer name v1")])
-        for name, module, text in _HOST_FEATURES:
+        for name, options, text in _HOST_FEATURES:
             command = parse_command(text)
             error = run_commands([command])[0].error
             tool = command.argv[0]
@@ -389,7 +405,7 @@ def _probe_host_features() -> Iterator[Finding]:
                 name=name,
                 ok=not error,
                 detail=error.splitlines()[0] if error else "works",
-                cure=f"modprobe {module}, {_USE_VIRTUAL}" if find_tool(tool) else f"install {tool}",
+                cure=f"use a kernel with {options}, {_USE_VIRTUAL}" if find_tool(tool) else f"install {tool}",
                 cost='"linux" commands and replicas cannot use this feature in this host\'s kernel',
             )
         yield _try(

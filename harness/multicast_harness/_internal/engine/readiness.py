@@ -4,7 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.engine.host_checks import COROSYNC, VIRTUAL_TIME, Finding
+from multicast_harness._internal.engine.host_checks import (
+    BONDING,
+    COROSYNC,
+    VIRTUAL_TIME,
+    VLAN_FILTERING,
+    VLANS,
+    Finding,
+)
 from multicast_harness._internal.engine.kernels.support import is_supported_host
 
 _CI = "scenarios in CI"
@@ -17,9 +24,13 @@ _WITHOUT_LABS = {
     _FIXES: "mcast rehearse only predicts the steps, and never passes",
 }
 _WITHOUT_KERNEL = {
-    _FAULTS: "mcast diagnose needs up to 20 minutes, and only has the VLANs and bonds of this host's kernel",
-    _FIXES: "mcast rehearse runs in real time without real fencing, and only predicts a site whose VLANs or "
-    "bonds this host's kernel lacks",
+    _FAULTS: "mcast diagnose needs up to 20 minutes",
+    _FIXES: "mcast rehearse runs in real time without real fencing",
+}
+_DEVICE_CHECKS = (VLANS, VLAN_FILTERING, BONDING)
+_WITHOUT_DEVICES = {
+    _FAULTS: "cannot fully restore a site that needs",
+    _FIXES: "only predicts a site that needs",
 }
 _WITHOUT_COROSYNC = {
     _FAULTS: "a built-in node stands in for corosync, so corosync.conf is not tested",
@@ -44,7 +55,7 @@ def _assess(use: str, checks: Sequence[Finding]) -> Finding:
         # The kernel needs no privileges, so it replaces whatever the labs in namespaces lack.
         gaps.append((kernel if kernel is not None and is_supported_host() else obstacle, _WITHOUT_LABS[use]))
     elif kernel is not None and not has_kernel and use in _WITHOUT_KERNEL:
-        gaps.append((kernel, _WITHOUT_KERNEL[use]))
+        gaps.append((kernel, _describe_real_time(use, checks)))
     if corosync is not None and not corosync.ok and use in _WITHOUT_COROSYNC:
         gaps.append((corosync, _WITHOUT_COROSYNC[use]))
 
@@ -58,3 +69,11 @@ def _assess(use: str, checks: Sequence[Finding]) -> Finding:
         cure="; and ".join(check.cure for check, _ in gaps),
         cost="; ".join(dict.fromkeys(cost for _, cost in gaps)),
     )
+
+
+def _describe_real_time(use: str, checks: Sequence[Finding]) -> str:
+    """Return the limits of a use in this host's own kernel, including the devices that the kernel lacks."""
+    missing = [check.name for check in checks if check.name in _DEVICE_CHECKS and not check.ok]
+    if not missing:
+        return _WITHOUT_KERNEL[use]
+    return f"{_WITHOUT_KERNEL[use]}, and {_WITHOUT_DEVICES[use]} {' or '.join(missing)}"

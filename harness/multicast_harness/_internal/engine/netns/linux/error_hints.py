@@ -11,7 +11,9 @@ NETWORKS = (
     "use a kernel with CONFIG_NET_NS, CONFIG_VETH and CONFIG_BRIDGE_IGMP_SNOOPING (modprobe veth bridge)"
 )
 DATA_PLANE = "use a kernel with CONFIG_NF_TABLES_BRIDGE (modprobe nf_tables nft_meta_bridge)"
-EGRESS_HOOK = "use Linux 5.16 or newer with CONFIG_NETFILTER_EGRESS and CONFIG_NFT_NUMGEN"
+EGRESS_HOOK = (
+    "use Linux 5.16 or newer with CONFIG_NETFILTER_EGRESS, CONFIG_NF_TABLES_NETDEV and CONFIG_NFT_NUMGEN"
+)
 FORWARDING = f"{EGRESS_HOOK}, as well as CONFIG_NFT_FWD_NETDEV (modprobe nft_fwd_netdev)"
 BRIDGE_QUERIER = "use a newer kernel that supports IFLA_BR_MCAST_QUERIER_STATE"
 ANOTHER_KERNEL = (
