@@ -10,6 +10,8 @@ VENV ?= .venv
 ARGS ?=
 BIN := $(VENV)/bin
 PARALLEL_PYTEST := $(BIN)/pytest --numprocesses auto --dist loadgroup --no-loadscope-reorder
+# No quick test reads captured log records, and the plugin visits every logger three times per test.
+NO_LOG_CAPTURE := -p no:logging
 STAMP := $(VENV)/.set-up
 # Without cached bytecode, each of the many processes that tests and labs start would recompile the modules.
 unexport PYTHONDONTWRITEBYTECODE
@@ -24,7 +26,7 @@ scenarios: $(STAMP) ## Run every scenario in real network namespaces and compare
 	@$(BIN)/pytest scenarios/ --harness-compare=model $(ARGS)
 
 test: $(STAMP) ## Run the quick tests, which cover every command and include some labs
-	@$(PARALLEL_PYTEST) --part=quick $(ARGS)
+	@$(PARALLEL_PYTEST) $(NO_LOG_CAPTURE) --part=quick $(ARGS)
 
 test-all: $(STAMP) ## Run all tests, including the slow tests and all labs
 	@$(PARALLEL_PYTEST) $(ARGS)

@@ -42,7 +42,15 @@ class OverlapScheduling(LoadGroupScheduling):
         if group is not None:
             self.workqueue.move_to_end(group, last=False)
 
+    def _forget_finished_groups(self, node: WorkerController) -> None:
+        """Shorten a worker's workload, which xdist searches for pending tests after every test."""
+        groups = self.assigned_work[node]
+        for group, tests in list(groups.items()):
+            if all(tests.values()):
+                del groups[group]
+
     def _assign_work_unit(self, node: WorkerController) -> None:
+        self._forget_finished_groups(node)
         computing_workers = min(os.cpu_count() or 1, (len(self.nodes) + 1) // 2)
         if node in self.nodes[:computing_workers]:
             self._prefer(COMPUTING)
