@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
+from functools import lru_cache
 
 from multicast_harness._internal.secrets.files import hide_program_arguments, is_hook
 from multicast_harness._internal.secrets.keywords import (
@@ -92,6 +93,11 @@ def redact(line: str, *, has_comments: bool = True) -> str:
     if len(line) > _MAX_LENGTH:
         whole_words = line[: _MAX_LENGTH - len(HIDDEN)].rpartition(" ")[0]
         line = f"{whole_words} {HIDDEN}"
+    return _redact_line(line, has_comments=has_comments)
+
+
+@lru_cache(maxsize=4096)  # most lines of a configuration recur for other ports and in other files
+def _redact_line(line: str, *, has_comments: bool) -> str:
     if LOG_HEADER.match(line):
         line = hide_logged_arguments(line)
     line = hide_embedded(redact_rules(hide_program_arguments(line)) if has_comments else line)

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
+from functools import lru_cache
 
 from multicast_harness._internal.ingest.configs.base.classify import classify
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage, LineStatus
@@ -100,7 +101,8 @@ def detect_platform(text: str) -> Platform | None:
     return next(iter(_candidates(text)), None)
 
 
-def _candidates(text: str) -> list[Platform]:
+@lru_cache(maxsize=32)  # loading a site detects the platform of each file several times
+def _candidates(text: str) -> tuple[Platform, ...]:
     """Return the platforms whose marks fit a text, starting with the best match.
 
     Vendors share so much syntax that only the marks that two platforms do not share can distinguish them. A
@@ -109,12 +111,12 @@ def _candidates(text: str) -> list[Platform]:
     scores = {platform: platform.match_score(text) for platform in PLATFORMS}
     best = max(PLATFORMS, key=scores.__getitem__)
     if scores[best] and not best.profile:
-        return [best]
+        return (best,)
     evidence = {
         platform: platform.evidence(text) for platform in PLATFORMS if platform.profile and scores[platform]
     }
     if not evidence:
-        return list(cisco.PLATFORMS) if _LIKE_CISCO.search(text) else []
+        return tuple(cisco.PLATFORMS) if _LIKE_CISCO.search(text) else ()
     best, *others = sorted(evidence, key=lambda platform: -sum(evidence[platform].values()))
     found = [best]
     for other in others:
@@ -122,7 +124,7 @@ def _candidates(text: str) -> list[Platform]:
         favour = sum(weight for kind, weight in evidence[other].items() if kind not in evidence[best])
         if 2 * favour >= against:
             found.append(other)
-    return found
+    return tuple(found)
 
 
 def read(text: str, source: str = "", platform: str = "") -> Configuration | None:

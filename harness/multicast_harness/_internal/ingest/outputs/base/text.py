@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
+from functools import lru_cache
 
 from multicast_harness._internal.ingest.outputs.base.terminal_cleanup import displayed_lines
 
@@ -80,6 +81,11 @@ def parse_prompt(text: str) -> Prompt | None:
     """Parse a shell or switch prompt at the start of a line. Return None if the line has no prompt."""
     if len(text) > _MAX_PROMPT_LENGTH or _NO_PROMPT.match(text) is not None:
         return None
+    return _match_prompt(text)
+
+
+@lru_cache(maxsize=4096)  # several parsers look for prompts in the same lines
+def _match_prompt(text: str) -> Prompt | None:
     text = _ENVIRONMENT.sub("", text)
     for form in (
         _ROUTEROS,
