@@ -60,6 +60,7 @@ def test_met_expectations_pass_and_unmet_expectations_fail(planned):
     assert "The link n3 - sw1:p3 drops all multicast, starting at 20.0 s (line 12)" in verdicts[2].cause
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("expected", "late_s", "status"),
     [

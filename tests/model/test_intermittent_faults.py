@@ -135,6 +135,7 @@ def test_veth_pair_is_supported_if_attached_to_a_bridge(tmp_path, command, port,
     assert diagnose(tmp_path, lambda node: item if node == "n3" else {}).exit_code is code
 
 
+@pytest.mark.slow
 def test_a_filter_that_began_later_is_only_partly_reproduced(tmp_path):
     rules = "*filter\n:INPUT ACCEPT [0:0]\n[90:9000] -A INPUT -p udp -m udp --dport 5405 -j DROP\nCOMMIT\n"
     item = {"commands/iptables-save.txt": ("iptables-save -c", rules)}

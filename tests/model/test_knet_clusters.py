@@ -61,6 +61,7 @@ def random_steps(rng):
             yield f"{{at: {at_s:.3f}s, {step}}}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 2])
 def test_idle_links_do_not_change_link_or_mtu_events(tmp_path, monkeypatch, seed):
     ring = f"{BOTH}, messages: 1/m, cipher: none, hash: {'sha1' if seed % 2 else 'none'}"

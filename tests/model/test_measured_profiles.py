@@ -68,6 +68,7 @@ def test_measured_value_decides_the_imported_scenario() -> None:
     assert "unregistered" not in {item.parameter("setting") for item in outcome.assumptions}
 
 
+@pytest.mark.slow
 def test_fix_keeps_the_commands_and_drops_the_measured_assumptions(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
@@ -78,6 +79,7 @@ def test_fix_keeps_the_commands_and_drops_the_measured_assumptions(
     assert _settings(shipped) - _settings(measured) == AS_SHIPPED.keys()
 
 
+@pytest.mark.slow
 def test_measured_value_decides_the_prediction_of_a_diagnosis(capsys: pytest.CaptureFixture[str]) -> None:
     nodes = "".join(f"node {{\nname: n{n}\nnodeid: {n}\nring0_addr: 10.0.44.{n}\n}}\n" for n in (1, 2))
     totem = "totem {\nversion: 2\ncluster_name: a\ntransport: udp\n}\n"

@@ -45,6 +45,7 @@ def test_the_same_seed_gives_the_same_bytes(tmp_path):
     assert first == second
 
 
+@pytest.mark.slow
 def test_different_seed_gives_different_random_results(tmp_path):
     arrived = []
     for seed in ("1", "2"):

@@ -10,6 +10,7 @@ from multicast_harness._internal.engine.runner.predict import predict
 from tests.random_changes import generate, mismatches, plan_from
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("seed", "events", "bonds"), [(0, False, False), (1, True, False), (2, True, True)], ids=str
 )

@@ -1,6 +1,7 @@
 """The summary of a case names every host that has a fault."""
 
 import multicast_harness as mcast
+import pytest
 
 from tests.model.test_support_case import corosync_conf, quorumtool
 
@@ -25,6 +26,7 @@ def test_action_covers_a_killed_and_a_suspended_daemon(tmp_path):
     assert "`pkill -CONT -x corosync` on n3" in summary.action
 
 
+@pytest.mark.slow
 def test_cause_names_both_hosts_with_a_firewall(tmp_path):
     summary = summarise(tmp_path, DROPS, DROPS.replace("INPUT", "OUTPUT"))
     assert "n2" in summary.cause

@@ -123,6 +123,7 @@ def test_diagnosis_includes_cause_reproduction_and_fix(shut_port, tmp_path, caps
     assert fix.scenario.expect[0].ring == "whole"
 
 
+@pytest.mark.slow
 def test_json_keeps_the_keys_and_the_exit_code_of_read(shut_port, capsys):
     assert execute(["read", "--json", *shut_port]) is ExitCode.FAILED
     plain = json.loads(capsys.readouterr().out)
@@ -183,6 +184,7 @@ def test_an_unreadable_firewall_makes_a_healthy_result_unverified(tmp_path):
     assert case.report.summary.cause.startswith("Unverified")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("item", "command", "rules", "applied"),
     [
@@ -209,6 +211,7 @@ def test_firewall_fix_uses_syntax_of_the_firewall_tool(tmp_path, item, command, 
     assert applied in step.commands[0]
 
 
+@pytest.mark.slow
 def test_an_interface_that_was_down_is_replayed_and_not_called_a_reproduction(tmp_path):
     link = {"ifindex": 2, "ifname": "eth0", "flags": ["BROADCAST"], "mtu": 1500, "operstate": "DOWN"}
     address = {"family": "inet", "local": "10.7.40.13", "prefixlen": 24, "scope": "global"}

@@ -54,6 +54,7 @@ def test_omping_over_ipv6(tmp_path):
     assert run.figures("multicast") == everybody(PAIRS, (10, 10))
 
 
+@pytest.mark.slow
 def test_multicast_stops_at_membership_expiry_and_unicast_continues(tmp_path):
     """The ten minutes that hosters demand: every second, without a querier."""
     plan = network(tmp_path, duration="620s", switch=", unregistered: drop, querier: off", first="sw2")

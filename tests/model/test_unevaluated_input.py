@@ -165,6 +165,7 @@ def test_a_vlan_missing_from_a_bridge_is_probable(tmp_path):
     assert (cause.key, cause.certainty) == ("bridge-port-blocked", "probable")
 
 
+@pytest.mark.slow
 def test_a_vlan_missing_from_a_node_port_names_the_node(tmp_path):
     write(tmp_path, {"sw1.cfg": switch("20", "20", "30")})
     cause = diagnose_case(pvereports(tmp_path, groups=((1, 2), (3,)))).report.causes[0]

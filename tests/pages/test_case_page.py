@@ -220,6 +220,7 @@ def test_an_effect_is_not_listed_as_an_alternative():
     assert "Alternatives" not in page
 
 
+@pytest.mark.slow
 def test_a_loss_of_quorum_in_the_last_log_line_is_drawn(opened):
     healthy = MembershipSpan(host="n1", start_s=START_S, end_s=OUTAGE_S, members=NODES, is_quorate=True)
     lost = replace(healthy, start_s=OUTAGE_S, members=("n1",), is_quorate=False)

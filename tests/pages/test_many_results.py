@@ -56,6 +56,7 @@ def test_page_with_thousands_of_results_loads_details_on_demand(opened):
     WebDriverWait(browser, LIMIT_S).until(lambda _: browser.execute_script(visible) == 1)
 
 
+@pytest.mark.slow
 def test_result_table_has_one_column_per_backend(opened):
     lost = failed("c::d", "a cluster on one switch", "model")
     found = [passed("a::b"), passed("a::b", "model"), passed("c::d"), lost]

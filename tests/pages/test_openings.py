@@ -119,6 +119,7 @@ def test_sentences_are_joined_without_changing_names():
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [JUNIPER, "knet-second-port-closed"])
 def test_badges_and_markers_do_not_overlap_in_a_browser(opened, name):
     story, plan = run_of(name)

@@ -87,6 +87,7 @@ def test_the_failure_is_found_and_opened_by_keyboard(opened: Opened, runs: tuple
     assert browser.switch_to.active_element.get_attribute("aria-pressed") == "true"
 
 
+@pytest.mark.slow
 def test_keyboard_navigates_between_events(opened: Opened, runs: tuple[Shown, Shown]):
     browser = opened(render_run_page(*runs[0]))
     body = browser.find_element(By.TAG_NAME, "body")
@@ -97,6 +98,7 @@ def test_keyboard_navigates_between_events(opened: Opened, runs: tuple[Shown, Sh
     assert earlier != at == browser.find_element(By.ID, "now").text
 
 
+@pytest.mark.slow
 def test_one_slider_controls_fault_and_fix_runs(opened: Opened, runs: tuple[Shown, Shown]):
     fault, fix = runs
     browser = opened(render_run_page(*fix, before=fault))
@@ -105,6 +107,7 @@ def test_one_slider_controls_fault_and_fix_runs(opened: Opened, runs: tuple[Show
     assert heard == ["Of 3 receivers, 3 receive no datagrams.", "Of 3 receivers, 3 receive all datagrams."]
 
 
+@pytest.mark.slow
 def test_focusable_elements_have_accessible_names(opened: Opened, runs: tuple[Shown, Shown]):
     fault, fix = runs
     browser = opened(render_run_page(*fix, before=fault))

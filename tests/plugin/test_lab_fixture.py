@@ -84,6 +84,7 @@ def test_results_and_the_report_of_a_failure(project):
     project.runpytest(*arguments).assert_outcomes(failed=1)
 
 
+@pytest.mark.slow
 def test_the_model_backend_skips_the_tests(project):
     result = project.runpytest("--harness-backend=model", "-k", "seeds", "-rs")
     result.assert_outcomes(skipped=2)

@@ -130,6 +130,7 @@ def test_model_runs_on_host_that_cannot_run_labs(pytester: pytest.Pytester, scen
     assert runs(pytester) == ["a-good-model-1", "a-other-model-1"]
 
 
+@pytest.mark.slow
 def test_ctrl_c_during_in_process_run_ends_session(pytester: pytest.Pytester, scenario: Scenario) -> None:
     scenario("a", "stopped", "good")
 
@@ -216,6 +217,7 @@ THEIRS = {
 }
 
 
+@pytest.mark.slow
 def test_scenario_files_of_other_tools_are_ignored(pytester: pytest.Pytester, scenario: Scenario) -> None:
     pytester.makepyfile(test_mine="def test_one():\n    assert 1 == 1\n")
     for name, text in THEIRS.items():
@@ -407,6 +409,7 @@ def test_without_scenarios_nothing_heavy_is_imported(pytester: pytest.Pytester) 
     result.assert_outcomes(passed=1)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("warm_python")
 def test_xdist_workers_run_their_items(pytester: pytest.Pytester, scenario: Scenario) -> None:
     for name in ("a", "b"):
@@ -418,6 +421,7 @@ def test_xdist_workers_run_their_items(pytester: pytest.Pytester, scenario: Scen
     assert runs(pytester) == ["a-good-fake-1", "a-lost-fake-1", "b-good-fake-1", "b-lost-fake-1"]
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("warm_python")
 def test_html_reports_show_the_run(pytester: pytest.Pytester, scenario: Scenario) -> None:
     scenario("a", "lost")
@@ -449,6 +453,7 @@ def test_ctrl_c_tears_down_labs_and_exits(pytester: pytest.Pytester, scenario: S
     assert records[-1]["status"] == "interrupted"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workers", [(), ("-n", "1")])
 @pytest.mark.usefixtures("warm_python")
 def test_hold_option_leaves_first_failed_lab_running(

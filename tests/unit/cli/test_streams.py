@@ -60,6 +60,7 @@ def test_closed_standard_stream_preserves_exit_code(closed: str) -> None:
         assert (done.returncode, messages) == (ExitCode.PASSED, []), command
 
 
+@pytest.mark.slow
 def test_broken_pipe_exits_as_interrupted() -> None:
     command = (sys.executable, "-m", "multicast_harness", "profiles")
     reader, writer = os.pipe()

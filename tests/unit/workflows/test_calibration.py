@@ -266,6 +266,7 @@ def test_timer_that_outlasts_the_run_is_a_lower_bound(tmp_path: Path):
     assert "membership_interval" in contradicted.unverified()
 
 
+@pytest.mark.slow
 def test_scenario_does_not_list_measured_values_as_assumptions(tmp_path: Path):
     _written(infer(_juniper().observations, profiles.load("juniper-ex")), "juniper-ex", tmp_path)
 

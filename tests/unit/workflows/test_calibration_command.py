@@ -46,6 +46,7 @@ def test_report_lists_the_differences_from_the_base(run, capsys: pytest.CaptureF
     assert origin.source.endswith("on the model EX 4200 with firmware 15.10")
 
 
+@pytest.mark.slow
 def test_interrupted_run_keeps_the_values_so_far(run, capsys: pytest.CaptureFixture[str]):
     assert run("--json", interrupt_s=450) == ExitCode.INTERRUPTED
     result = json.loads(capsys.readouterr().out)

@@ -122,6 +122,7 @@ class CountingSwitch(EmulatedSwitch):
                 super().receive(port, leave, now)
 
 
+@pytest.mark.slow
 def test_ageing_by_unanswered_queries_gives_no_membership_interval():
     profile = replace(short_profile("linux-bridge"), membership_interval_s=1000.0, fast_leave=True)
     seen = calibrate(CountingSwitch(profile), Conditions(max_timer_s=60)).observations
@@ -139,6 +140,7 @@ class LeaveProxy(EmulatedSwitch):
             self.sent.append(Send(port=ingress, frame=query))
 
 
+@pytest.mark.slow
 def test_switch_that_only_answers_leaves_has_no_querier():
     switch = LeaveProxy(replace(profiles.load("juniper-ex"), mld_snooping=True))
     seen = calibrate(switch, Conditions()).observations

@@ -296,6 +296,7 @@ def test_verdicts_are_independent_of_arrival_order_and_grouping(seed, share):
     assert judge(PLAN, [records[0], *apart, records[-1]], EVERY) == expected
 
 
+@pytest.mark.slow
 @settings(deadline=None)
 @given(st.integers(0, 60), st.integers(0, 60))
 def test_stop_is_detected_at_generated_time(at, width):

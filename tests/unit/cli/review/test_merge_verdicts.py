@@ -147,6 +147,7 @@ DAMAGE = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("damage", DAMAGE)
 def test_damaged_only_record_of_selection_is_an_error(job, mcast, damage):
     job("good")

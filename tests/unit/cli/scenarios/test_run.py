@@ -35,6 +35,7 @@ def test_failing_run_ends_with_replay_command(mcast: Mcast, scenario: Scenario) 
     assert Path(".harness/a-lost-fake-9/run.jsonl").exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["two words", "it's", "-dash", "a::b", "größe", "$HOME;[1]"])
 def test_the_replay_command_works_as_pasted(mcast: Mcast, scenario: Scenario, name: str) -> None:
     scenario(name, "lost")

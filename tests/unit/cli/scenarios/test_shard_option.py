@@ -121,6 +121,7 @@ def test_missing_shard_is_reported_and_appears_in_report(shards, mcast):
     assert "the scenario did not run because shard 2/3 is missing; run that job again" in xml
 
 
+@pytest.mark.slow
 def test_a_folder_that_is_merged_twice_counts_once(shards, mcast):
     shards(1, 2, 3)
     once = mcast("report", "merge", "runs")

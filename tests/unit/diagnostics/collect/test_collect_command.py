@@ -87,6 +87,7 @@ def test_a_failed_session_reports_its_reason(script, timeout_s, error):
     assert replies == [{"status": "failed", "detail": error}]
 
 
+@pytest.mark.slow
 def test_lost_connection_preserves_collected_items(tmp_path, capsys):
     client = shlex.join(fake_ssh('sed -u "/bridge.*mdb/Q" | eval "$remote"'))
     assert (

@@ -1,5 +1,6 @@
 """The last lines of a probe's output, and the counting behind them."""
 
+import pytest
 from figures import pair
 from hypothesis import given
 from hypothesis import strategies as st
@@ -83,6 +84,7 @@ def test_sequence_tracker_records_gap():
     assert tally.size == 69
 
 
+@pytest.mark.slow
 @given(st.permutations(range(1, 31)), st.sets(st.integers(1, 30)))
 def test_sequence_tracker_is_independent_of_arrival_order(order, lost):
     tally = SequenceTracker()

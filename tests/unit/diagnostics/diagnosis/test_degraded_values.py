@@ -194,6 +194,7 @@ def test_collisions_and_half_duplex_are_interface_errors(text):
     assert evaluate(text)[0] == ["interface-errors"]
 
 
+@pytest.mark.slow
 def test_every_field_of_the_host_facts_is_read_outside_its_description():
     """A field that only ``describe`` reads is listed in the output as if it had been checked."""
     read_names = set()

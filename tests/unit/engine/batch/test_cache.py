@@ -47,6 +47,7 @@ def test_cached_predictions_are_not_recomputed(answered, folder, right):
     assert len(list(folder.iterdir())) == PREDICTED
 
 
+@pytest.mark.slow
 def test_cache_entries_from_other_harness_version_are_ignored(answered, folder, right, monkeypatch):
     answered(folder)
 

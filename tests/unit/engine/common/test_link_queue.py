@@ -90,6 +90,7 @@ def test_multiple_delays_accumulate() -> None:
     assert way(Impairment(delay_s=2.0), Impairment(delay_s=3.0)).take(FRAME, 1.0) == (6.0,)
 
 
+@pytest.mark.slow
 @given(st.lists(st.floats(0, 100), min_size=2, max_size=50), st.integers())
 def test_jitter_is_bounded_and_determined_by_seed(moments: list[float], seed: int) -> None:
     impairment = Impairment(delay_s=1.0, jitter_s=0.5)

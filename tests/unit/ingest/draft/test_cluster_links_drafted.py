@@ -199,6 +199,7 @@ def test_quorum_device_path_follows_host_routes(host, qnetd, source, guess):
     assert any(guess in reason for reason in guesses)
 
 
+@pytest.mark.slow
 def test_a_second_import_changes_nothing_and_reports_a_moved_link(capsys):
     imported("cards", "two", "203.0.113.9")
     before = OUTPUT.read_text(encoding="utf-8")

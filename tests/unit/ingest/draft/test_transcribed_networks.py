@@ -254,6 +254,7 @@ expect:
 """
 
 
+@pytest.mark.slow
 def test_a_draft_of_an_earlier_release_is_upgraded_with_its_edits():
     SCENARIO.write_text(EARLIER_DRAFT, encoding="utf-8")
     assert delivers()

@@ -50,6 +50,7 @@ def frames(draw):
     return bytes(frame[: draw(st.integers(0, len(frame)))] if draw(st.booleans()) else frame)
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.floats(-10, 1000), frames(), st.booleans()), max_size=20), st.floats(0, 2000))
 def test_arbitrary_frames_yield_valid_text_and_json(story, end_s):
     machine = Listener(own=[])

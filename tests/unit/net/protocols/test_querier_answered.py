@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from ipaddress import IPv4Address
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from multicast_harness._internal.net.protocols.dialect import Dialect
@@ -23,6 +24,7 @@ messages = st.one_of(
 events = st.tuples(messages, st.floats(0, 3))
 
 
+@pytest.mark.slow
 @given(st.lists(events, max_size=30), st.sampled_from([2, 3]), st.booleans())
 def test_fast_path_matches_slow_path(story, version, starts):
     routers = [Querier(querier(version=version), ports=("eth0",)) for _ in range(2)]

@@ -90,6 +90,7 @@ def test_members_have_reported_and_frames_never_return_to_ingress_port(config, s
             assert port not in relayed
 
 
+@pytest.mark.slow
 @given(configs, stories)
 def test_all_members_expire_after_membership_interval_without_reports(config, story):
     bench = Bench(**config)
@@ -99,6 +100,7 @@ def test_all_members_expire_after_membership_interval_without_reports(config, st
     assert bench.members() == []
 
 
+@pytest.mark.slow
 @given(configs, stories)
 def test_a_restart_empties_the_tables(config, story):
     bench = Bench(**config)
@@ -110,6 +112,7 @@ def test_a_restart_empties_the_tables(config, story):
     assert bench.switch.querier_address() in (None, SWITCH, IPv4Address(0))
 
 
+@pytest.mark.slow
 @given(configs, stories)
 def test_the_same_inputs_give_the_same_effects(config, story):
     first, second = Bench(**config), Bench(**config)
@@ -133,6 +136,7 @@ def test_late_tick_gives_same_members_as_timely_ticks(config, story):
     assert timely.switch.router_ports() == late.switch.router_ports()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ports", [10, 1000])
 def test_refresh_cost_is_constant_with_1000_ports(ports, lines_run):
     """A busy switch hears a report from every port after each query."""

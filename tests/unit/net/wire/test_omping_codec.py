@@ -198,6 +198,7 @@ _MESSAGES = st.builds(
 )
 
 
+@pytest.mark.slow
 @given(_MESSAGES)
 def test_arbitrary_messages_round_trip(message):
     assert omping.parse(omping.pack(message)) == message

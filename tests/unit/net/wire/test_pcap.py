@@ -12,6 +12,7 @@ from multicast_harness._internal.net.wire.malformed import Malformed
 frames = st.lists(st.tuples(st.binary(max_size=80), st.integers(0, 2**31 - 1), st.integers(0, 999_999)))
 
 
+@pytest.mark.slow
 @given(frames, st.booleans())
 def test_frames_round_trip_in_order_with_timestamps(written, nanoseconds):
     file = io.BytesIO()

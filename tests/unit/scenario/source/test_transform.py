@@ -86,6 +86,7 @@ TREES = st.dictionaries(
 )
 
 
+@pytest.mark.slow
 @given(TREES, TREES)
 def test_merge_is_idempotent(base: object, over: object) -> None:
     base_tree, over_tree = (change(json.dumps(data)) for data in (base, over))

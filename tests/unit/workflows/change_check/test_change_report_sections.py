@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 
+import pytest
 from multicast_harness._internal.api.changes import check_change
 from multicast_harness._internal.cli.configs.change_formats import format_junit
 
@@ -63,6 +64,7 @@ def test_other_hosts_in_the_cluster_vlan_share_its_section(tmp_path):
     assert [line.text for line in report.responsible] == [QUERIER]
 
 
+@pytest.mark.slow
 def test_a_pair_that_loses_both_links_is_counted_once(tmp_path):
     report = check(tmp_path, [("n", 41), ("printer", 41), ("camera", 42)], "1", second_link="10.41.0.1")
     assert [section.title for section in report.sections] == [

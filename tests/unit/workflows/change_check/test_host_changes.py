@@ -61,6 +61,7 @@ def blamed(report):
     return {f"{culprit.file}:{culprit.line}" for culprit in report.responsible}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("old", "new"),
     [

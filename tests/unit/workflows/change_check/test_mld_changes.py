@@ -1,5 +1,7 @@
 """``check-change`` simulates IPv6 multicast if MLD settings change, or if the cluster uses IPv6."""
 
+import pytest
+
 IPV6_CLUSTER = """\
 totem {
   version: 2
@@ -66,6 +68,7 @@ def test_querier_on_a_switch_without_hosts_is_simulated(check_hosts):
     assert check_hosts(site("active"), site("passive")).status == "failed"
 
 
+@pytest.mark.slow
 def test_slow_recovery_after_a_restart_fails_an_ipv6_cluster(check_hosts):
     cluster = {"corosync.conf": IPV6_CLUSTER}
     report = check_hosts(

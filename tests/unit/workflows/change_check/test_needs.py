@@ -80,6 +80,7 @@ def test_lost_redundancy_can_be_accepted(accepted, exit_code):
     assert report.exit_code is exit_code
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("required", "exit_code"), [(False, ExitCode.PASSED), (True, ExitCode.FAILED)])
 def test_remaining_fault_fails_only_if_health_is_required(required, exit_code):
     report = check(COMMENT, preparation=[WRONG_ADDRESS], require_healthy=required)
@@ -88,12 +89,14 @@ def test_remaining_fault_fails_only_if_health_is_required(required, exit_code):
     assert report.exit_code is exit_code
 
 
+@pytest.mark.slow
 def test_link_without_jumbo_frames_keeps_quorum_if_another_link_limits_the_packet_size():
     report = check(*BY_NAME["jumbo-frames"].mistaken.edits)
 
     assert faults(report) == {"link0": "broken"}
 
 
+@pytest.mark.slow
 def test_address_of_a_switch_is_a_duplicate():
     report = check(sub("tor-a.cfg", r"10\.10\.0\.2/", "10.10.0.12/"))
 

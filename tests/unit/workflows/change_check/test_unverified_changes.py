@@ -101,6 +101,7 @@ def test_a_harmful_change_fails_at_its_line(check, addition):
     assert (code, blamed(report)) == (ExitCode.FAILED, [("new/left.cfg", len(text.splitlines()))])
 
 
+@pytest.mark.slow
 def test_independent_faults_in_two_files_are_both_named(check):
     new = {
         "left.cfg": f"{LEFT}vlan 77\n{NODE} shutdown\n",
@@ -151,6 +152,7 @@ def test_a_native_vlan_that_changes_at_both_ends_passes(check):
     assert check({"left.cfg": LEFT + native, "right.cfg": RIGHT + native})[0] is ExitCode.PASSED
 
 
+@pytest.mark.slow
 def test_a_vlan_may_be_pruned_from_a_link_unless_a_host_needs_its_gateway(check):
     left = LEFT.replace(" switchport access vlan 10\n", " shutdown\n")
     pruned = {"right.cfg": RIGHT.replace("10,40", "40")}
@@ -159,6 +161,7 @@ def test_a_vlan_may_be_pruned_from_a_link_unless_a_host_needs_its_gateway(check)
     assert check(pruned, {"left.cfg": left + gateway})[0] is ExitCode.FAILED
 
 
+@pytest.mark.slow
 def test_neighbour_table_moves_link_but_description_does_not(check):
     table = "Local Intf: Gi1/0/%d\nSystem Name: n1\n"
     shut = f"{LEFT}{NODE} shutdown\n"
@@ -300,6 +303,7 @@ def test_every_changed_vlan_is_compared(check):
     assert [network["vlans"] for network in report["networks"]] == [list(range(101, 113))]
 
 
+@pytest.mark.slow
 def test_a_vlan_with_one_host_does_not_crash(check):
     old = {
         "left.cfg": LEFT.replace("ip igmp snooping querier\n", ""),
@@ -318,6 +322,7 @@ def test_a_unicast_cluster_needs_no_querier_but_needs_its_vlan(check):
     assert check({"left.cfg": LEFT.replace("10,40", "10")}, old)[0] is ExitCode.FAILED
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("rule", "expected"),
     [
@@ -370,6 +375,7 @@ def test_only_a_longer_token_timeout_passes(check, token, expected):
     assert check(with_totem(f"token: {token}"))[0] is expected
 
 
+@pytest.mark.slow
 def test_a_move_from_unicast_to_multicast_needs_a_querier(check):
     old = {"corosync.conf": CLUSTER.replace("udp", "udpu")}
     assert check({"corosync.conf": CLUSTER}, old)[0] is ExitCode.UNVERIFIED
@@ -378,6 +384,7 @@ def test_a_move_from_unicast_to_multicast_needs_a_querier(check):
     assert (code, blamed(report)) == (ExitCode.FAILED, [("new/corosync.conf", 4)])
 
 
+@pytest.mark.slow
 def test_a_querier_in_another_vlan_breaks_a_cluster_on_vlan_aware_bridges(check):
     host = (
         "auto vmbr0\niface vmbr0 inet manual\n  bridge-ports eno1\n  bridge-vlan-aware yes\n"

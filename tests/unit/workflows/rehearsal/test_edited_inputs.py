@@ -114,6 +114,7 @@ def test_second_link_fails_if_only_corosync_conf_is_edited():
     assert check_change("old", "new", lab=False).exit_code is ExitCode.FAILED
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("rule", "expected"),
     [

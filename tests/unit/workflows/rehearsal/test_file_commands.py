@@ -161,6 +161,7 @@ def test_symbolic_link_is_kept(node):
     assert node.read(INTERFACES) == OLD
 
 
+@pytest.mark.slow
 def test_random_edits_produce_the_new_settings(tmp_path):
     node, rng = Node(tmp_path, "sh"), random.Random(1)
     choices = ["", "# note", "auto a", "auto b", "\tmtu 1", "\tmtu 2", "\tmtu 3  # small"]

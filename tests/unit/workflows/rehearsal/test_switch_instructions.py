@@ -109,6 +109,7 @@ def saved(runbook):
     return save_commands(runbook.trial.procedure.transitions)
 
 
+@pytest.mark.slow
 def test_vlan_is_added_to_a_continued_list(predict):
     old = catalyst(TRUNK)
     new = old.replace("vlan 10,12\n", "vlan 10,12,14\n")

@@ -95,6 +95,7 @@ def test_a_bridge_has_at_most_1023_ports(refused):
     assert text.startswith("sw1 has 1024 ports")
 
 
+@pytest.mark.slow
 def test_a_lab_has_at_most_5000_hosts(refused):
     found = refused("profile: class-d", nodes=5001, rate="1/m")
     assert any(

@@ -231,6 +231,7 @@ def test_truncated_ruleset_is_parsed():
     assert (Family.IGMP, Filtered.IGMP) in dropped(FIREWALLD.removesuffix("\t}\n}\n"))
 
 
+@pytest.mark.slow
 def test_exponentially_branching_chains_terminate():
     chains = [f"-A c{number} -j c{number + 1}\n" * 2 for number in range(60)]
     assert filters("-P INPUT DROP\n-A INPUT -j c0\n" + "".join(chains)) == []

@@ -3,6 +3,7 @@
 from dataclasses import dataclass
 from ipaddress import ip_address, ip_interface
 
+import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 from multicast_harness._internal.net.protocols.firewall.host import HostFirewall, problems
@@ -63,6 +64,7 @@ def check(calls):
                 assert made.evaluate(direction, packet).passes in (True, False)
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.sampled_from(("iptables", "ip6tables")), st.lists(st.sampled_from(OPTIONS)))))
 @example([("iptables", ["-N", "C"]), ("iptables", ["-A", "C", "-j", "C"])])
 @example([("iptables", ["-A", "INPUT", "-j", "MARK", "--set-mark", "x"])])
