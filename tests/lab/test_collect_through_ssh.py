@@ -55,7 +55,6 @@ def read_archive(path):
         }
 
 
-@pytest.mark.quick
 def test_reachable_nodes_are_collected_and_the_other_is_reported(tmp_path):
     (tmp_path / "three.scenario.yaml").write_text(NETWORK)
     subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", tmp_path / "key"], check=True)

@@ -100,8 +100,11 @@ def test_a_scenario_file_cannot_allow_host_control(scenario):
         run_scenario(scenario)
 
 
-@pytest.mark.quick
-@pytest.mark.parametrize("options", [(), ("--allow-host-control",)], ids=["default", "allowed"])
+@pytest.mark.parametrize(
+    "options",
+    [pytest.param((), marks=pytest.mark.quick), ("--allow-host-control",)],
+    ids=["default", "allowed"],
+)
 def test_exec_and_shell_follow_the_option_of_the_lab(scenario, options):
     def mcast(*arguments: str, text: str = "") -> str:
         command = (sys.executable, "-m", "multicast_harness", *arguments)

@@ -144,7 +144,6 @@ This clone stays where it is, also below /tmp.
 """
 
 
-@pytest.mark.quick
 def test_mininet_can_use_harness_switches_and_topologies(capsys):
     assert execute(["mininet"]) is ExitCode.PASSED
     file, line = capsys.readouterr().out.splitlines()
