@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
+from functools import lru_cache
 
 from multicast_harness._internal.ingest.configs.base.classify import rule_for
 from multicast_harness._internal.ingest.configs.base.line_coverage import Clause, LineCoverage
@@ -71,9 +72,10 @@ class CiscoEditor(CiscoSettingsEditor):
         self._comments = [
             Entry(text=line.text, origin=line.number) for line in lines if re.match(r"! ?\w", line.text)
         ]
-        self.free_text = [Entry(text=line.text, origin=line.number) for line in free_text_lines(lines)]
+        top_level_statements, free_text = _parse(tuple(lines))
+        self.free_text = [Entry(text=line.text, origin=line.number) for line in free_text]
         blocks: dict[str, Entry] = {}
-        for statement in statements(LineCoverage(source="", lines=lines)):
+        for statement in top_level_statements:
             text = _text_of(statement)
             if name := _INTERFACE.fullmatch(text):
                 text = f"interface {name[1]}{name[2]}"
@@ -410,6 +412,12 @@ def _is_management(setting: str) -> bool:
     """Return whether a global command is known not to affect forwarding, like those for NTP or logging."""
     rule = rule_for(Clause((), setting))
     return rule is not None and rule.impact is Impact.NONE
+
+
+@lru_cache(maxsize=8)  # Writing and verifying a change opens several editors on the same few versions.
+def _parse(lines: tuple[Line, ...]) -> tuple[Sequence[Statement], Sequence[Line]]:
+    """Return the top-level statements and the free text. All editors share them, and must not change them."""
+    return statements(LineCoverage(source="", lines=lines)), free_text_lines(lines)
 
 
 def _text_of(statement: Statement) -> str:
