@@ -1,7 +1,7 @@
 """Time `mcast rehearse` on unicast rollouts and on the repair of a multicast cluster.
 
 python benchmarks/speed/rehearsal.py [--nodes 4 16] [--baseline CHECKOUT] [--only unicast|multicast]
-
+python benchmarks/speed/rehearsal.py --no-lab --nodes 30
 The unicast rollout adds a second corosync link to a Proxmox VE cluster. Each node has one card on each of two
 switches. The rollout changes both switches, the network of every node and corosync.conf. The targets on two
 idle cores are two minutes for 4 nodes and ten minutes for 16.
@@ -11,7 +11,11 @@ times. The target is at most 1.5. The CPU time includes all child processes.
 
 The multicast rollout is examples/querier, which adds a querier for 4 nodes. Its target is two minutes.
 
-The labs require corosync and "mcast kernel build". The exit code is 1 if a rehearsal does not pass.
+--no-lab measures `mcast rehearse --no-lab` on the unicast rollouts: the check of the new state, the order
+search and the runbook. Its target is 21 seconds for 30 nodes.
+
+The labs require corosync and "mcast kernel build". The exit code is 1 if a rehearsal does not pass, or if
+--no-lab finds no safe order.
 """
 
 from __future__ import annotations
@@ -123,38 +127,43 @@ def prepare(checkout: Path) -> None:
     run_python(checkout, ROOT, "-m", "compileall", "-q", str(package))
 
 
-def measure(title: str, checkout: Path, folder: Path) -> Measurement:
+def measure(title: str, checkout: Path, folder: Path, *, uses_lab: bool = True) -> Measurement:
     """Rehearse the rollout from "old" to "new" in a folder, and print a row of the table."""
+    options = ["--json"] if uses_lab else ["--json", "--no-lab"]
     began_s, used_s = time.monotonic(), cpu_s()
-    done = run_python(checkout, folder, "-m", "multicast_harness", "rehearse", "--json", "old", "new")
+    done = run_python(checkout, folder, "-m", "multicast_harness", "rehearse", *options, "old", "new")
     elapsed_s = time.monotonic() - began_s
     reap_orphans()
     if not done.stdout:
         sys.exit(done.stderr)
     result = json.loads(done.stdout)
+    if uses_lab:
+        is_passed = done.returncode == 0
+    else:  # Without a lab, the best possible status is "unverified".
+        is_passed = result["status"] == "unverified" and result["runbook"]["is_safe"]
     found = Measurement(
         step_count=len(result["runbook"]["steps"]),
         elapsed_s=elapsed_s,
         cpu_s=cpu_s() - used_s,
         verdict=result["verdict"],
-        is_passed=done.returncode == 0,
+        is_passed=is_passed,
     )
     times = f"{found.elapsed_s:>7.1f} s {found.cpu_s:>7.1f} s"
     print(f"{title:<28} {found.step_count:>5} {times}  {found.verdict}", flush=True)
     return found
 
 
-def measure_unicast(node_count: int, baseline: Path | None) -> list[Measurement]:
+def measure_unicast(node_count: int, baseline: Path | None, *, uses_lab: bool) -> list[Measurement]:
     """Rehearse the unicast rollout with this checkout, and then with the baseline if there is one."""
     title = f"unicast, {node_count} nodes"
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
         write_site(folder / "old", range(1, node_count + 1), range(1))
         write_site(folder / "new", range(1, node_count + 1), range(2))
-        current = measure(title, ROOT, folder)
+        current = measure(title, ROOT, folder, uses_lab=uses_lab)
         if baseline is None:
             return [current]
-        earlier = measure(f"{title}, baseline", baseline, folder)
+        earlier = measure(f"{title}, baseline", baseline, folder, uses_lab=uses_lab)
     print(f"{title}: {current.cpu_s / earlier.cpu_s:.2f} times the CPU time of the baseline", flush=True)
     return [current, earlier]
 
@@ -164,7 +173,10 @@ def main() -> int:
     parser.add_argument("--nodes", type=int, nargs="+", default=[4, 16], help="the sizes of unicast clusters")
     parser.add_argument("--baseline", type=Path, metavar="CHECKOUT", help="an earlier checkout to compare")
     parser.add_argument("--only", choices=("unicast", "multicast"), help="measure only these rollouts")
+    parser.add_argument("--no-lab", action="store_true", help="only predict the unicast rollouts")
     arguments = parser.parse_args()
+    if arguments.no_lab and arguments.only == "multicast":
+        parser.error("--no-lab measures only the unicast rollouts")
     baseline = arguments.baseline and arguments.baseline.resolve()
     adopt_orphans()
     prepare(ROOT)
@@ -175,8 +187,8 @@ def main() -> int:
     measurements = []
     if arguments.only != "multicast":
         for node_count in arguments.nodes:
-            measurements += measure_unicast(node_count, baseline)
-    if arguments.only != "unicast":
+            measurements += measure_unicast(node_count, baseline, uses_lab=not arguments.no_lab)
+    if arguments.only != "unicast" and not arguments.no_lab:
         measurements.append(measure("multicast, 4 nodes", ROOT, ROOT / "examples/querier"))
     return 0 if all(measurement.is_passed for measurement in measurements) else 1
 
