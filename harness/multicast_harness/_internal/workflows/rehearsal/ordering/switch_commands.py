@@ -173,8 +173,10 @@ class _Evaluator:
         """The losses while links restart and ports block, whose length the order search has evaluated."""
         transition = StepTransition(step=RolloutStep(text=""), before=self._before, after=self._after)
         phases = list_phases(transition)
+        if not phases:
+            return set()
         # The first phase includes the interruptions of all later phases.
-        return _losses(Assessment(phases[0].state)) if phases else set()
+        return _losses(Assessment(phases[0].state))
 
     def assess(self, commands: ChosenCommands, states: Sequence[tuple[str, SiteState]]) -> ChosenCommands:
         """Add the effects of some intermediate states, each of which follows its cause."""

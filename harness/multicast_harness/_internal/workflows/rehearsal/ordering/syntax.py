@@ -144,9 +144,11 @@ class StepParser:
         other_words: list[str] = []
         for part in parts:
             if _is_device_restart(part):
-                device_words, length_s = _split_duration(part[1:])
-                names_by_duration.setdefault(length_s, []).extend(self._devices(device_words, state))
-            else:
+                _verb, *arguments = part
+                device_words, length_s = _split_duration(arguments)
+                devices = self._devices(device_words, state)
+                names_by_duration.setdefault(length_s, []).extend(devices)
+            else:  # These words continue the "power off" step, so each part keeps its separator.
                 other_words += ("+", *part)
         return self._power_cycle(names_by_duration, other_words, state)
 
@@ -229,7 +231,7 @@ class StepParser:
         match list(words):
             case [file, "on", *names] if file in _CLUSTER_FILES and names:
                 config = self._config(state, source, is_rollback=is_rollback)
-                nodes = self._nodes(names, list(cluster_nodes(config)))
+                nodes = self._nodes(names, all_nodes=list(cluster_nodes(config)))
                 return [Operation(action=StepAction.COPY, device=node, config=config) for node in nodes]
             case [switch, "for", *hosts] if hosts:
                 return [self._ports_of_hosts(switch, hosts, state, source)]
@@ -292,6 +294,7 @@ class StepParser:
         return raised_version(source.config, state) if is_rollback else source.config
 
     def _nodes(self, words: Sequence[str], all_nodes: Sequence[str]) -> list[str]:
+        """Return the nodes that some words name. The single word "all" stands for ``all_nodes``."""
         if list(words) == ["all"]:
             return list(all_nodes)
         return [self._resolve(word, self.old.setting.nodes, "node") for word in words]
