@@ -142,7 +142,7 @@ def corosync_application(hosts: Sequence[HostState], affected: Sequence[str] = (
 def _most_common_config(
     hosts: Sequence[HostState], affected: Sequence[str]
 ) -> tuple[HostState, ClusterConfig] | None:
-    """Return the configuration that most hosts have, after one of these hosts. Return None if none has any.
+    """Return a host with the most common configuration, and that configuration. Return None if none has any.
 
     Among equals, the host that comes last in ``affected`` wins, because it is the least affected.
     """
@@ -153,7 +153,8 @@ def _most_common_config(
         return None
     configs = [config for _, config in host_configs]
     most_common = max(configs, key=configs.count)
-    return host_configs[configs.index(most_common)]
+    first_index = configs.index(most_common)
+    return host_configs[first_index]
 
 
 def _find_cluster_hosts(config: ClusterConfig, hosts: Sequence[HostState], model: HostState) -> _ClusterHosts:
@@ -161,27 +162,38 @@ def _find_cluster_hosts(config: ClusterConfig, hosts: Sequence[HostState], model
     cluster = _ClusterHosts()
     recorded_names = {host.name for host in hosts}
     for node in config.nodes:
-        lookups = {link: _resolve(name, hosts) for link, name in node.addresses}
-        link_addresses = {link: address for link, address in lookups.items() if address is not None}
+        link_addresses = _resolve_links(node, hosts)
         if not link_addresses:
             continue
         host = _host_of(node, link_addresses, hosts)
         if host is not None:
+            name_in_cluster = node.name or node.address
             cluster.addresses[host.name] = link_addresses
-            cluster.aliases[node.name or node.address] = host.name
+            cluster.aliases[name_in_cluster] = host.name
             continue
-        name = _stand_in_name(node)
-        has_all_addresses = len(link_addresses) == len(lookups)
+        stand_in_name = _stand_in_name(node)
+        has_all_addresses = all(link in link_addresses for link, _ in node.addresses)
         # Two names that differ only in their domains collide, in which case the node is left out.
-        is_name_taken = name in cluster.addresses or name in recorded_names
+        is_name_taken = stand_in_name in cluster.addresses or stand_in_name in recorded_names
         if has_all_addresses and not is_name_taken:
             first_address = link_addresses[min(link_addresses)]
-            cluster.stand_ins[node.name or str(first_address)] = name
-            cluster.addresses[name] = link_addresses
+            name_in_cluster = node.name or str(first_address)
+            cluster.addresses[stand_in_name] = link_addresses
+            cluster.stand_ins[name_in_cluster] = stand_in_name
 
     model_addresses = cluster.addresses.get(model.name)
     can_copy_model = model_addresses is not None and _is_on_switches(model, model_addresses)
     return cluster if can_copy_model else cluster.without_stand_ins()
+
+
+def _resolve_links(node: ClusterNode, hosts: Sequence[HostState]) -> dict[int, Address]:
+    """Return a node's address on each link, without the links whose names cannot be resolved."""
+    link_addresses = {}
+    for link, name in dict(node.addresses).items():
+        address = _resolve(name, hosts)
+        if address is not None:
+            link_addresses[link] = address
+    return link_addresses
 
 
 def _choose_daemon_hosts(names: Sequence[str], affected: Sequence[str]) -> tuple[str, ...]:
@@ -198,7 +210,9 @@ def _choose_daemon_hosts(names: Sequence[str], affected: Sequence[str]) -> tuple
 def _quorum_server(config: ClusterConfig, hosts: Sequence[HostState]) -> QuorumServer | None:
     """Return the server of the quorum device, or None if it has no address that other hosts can reach."""
     device = config.quorum.device
-    address = None if device is None else _resolve(device.host, hosts)
+    if device is None:
+        return None
+    address = _resolve(device.host, hosts)
     if address is None or address.is_loopback:
         return None
     for host in hosts:
@@ -241,11 +255,13 @@ def _sources_towards(host: HostState, destination: Address) -> Iterator[Address]
 
 
 def _read_configs(hosts: Sequence[HostState]) -> list[tuple[HostState, ClusterConfig]]:
+    """Return each host that has a valid corosync.conf, together with the parsed file."""
     configs = []
     for host in hosts:
         if COROSYNC_CONF in host.documents:
             with suppress(ScenarioError):  # the daemon shows the effect of an invalid file
-                configs.append((host, read(host.documents[COROSYNC_CONF], FilePath(COROSYNC_CONF))))
+                config = read(host.documents[COROSYNC_CONF], FilePath(COROSYNC_CONF))
+                configs.append((host, config))
     return configs
 
 
@@ -271,15 +287,21 @@ def _is_on_switches(host: HostState, link_addresses: Mapping[int, Address]) -> b
 
 def _resolve(name: str, hosts: Sequence[HostState]) -> Address | None:
     """Resolve a name as most hosts do. Among equals, prefer an address that one of the hosts has."""
-    with suppress(ValueError):
-        return ip_address(name.partition("%")[0])
+    without_zone, _, _ = name.partition("%")
+    with suppress(ValueError):  # The name can be a literal address.
+        return ip_address(without_zone)
     votes: Counter[Address] = Counter()
     assigned: set[Address] = set()
     for host in hosts:
-        votes.update(_look_up(name, host.documents.get("/etc/hosts", "")))
+        hosts_file = host.documents.get("/etc/hosts", "")
+        votes.update(_look_up(name, hosts_file))
         assigned |= _addresses(host)
+
+    def preference(address: Address) -> tuple[int, bool]:
+        return votes[address], address in assigned
+
     usable = [address for address in votes if not address.is_loopback]
-    return max(usable, key=lambda address: (votes[address], address in assigned), default=None)
+    return max(usable, key=preference, default=None)
 
 
 def _look_up(name: str, hosts_file: str) -> list[Address]:
@@ -313,7 +335,7 @@ def _host_of(
 
 def _cluster_paths(config: ClusterConfig, addresses: Mapping[str, Mapping[int, Address]]) -> Iterator[Path]:
     """Yield the paths between all nodes, with the ports that each transport of corosync uses."""
-    links = sorted(set().union(*addresses.values()))
+    links = link_numbers(addresses)
     if config.transport is not Transport.KNET:
         first_link = links[0]  # Only kronosnet supports several links.
         for token_path in _unicast_paths(addresses, link=first_link, port=config.port, tos=0):
@@ -321,7 +343,8 @@ def _cluster_paths(config: ClusterConfig, addresses: Mapping[str, Mapping[int, A
         return
     configured_ports = {link.number: link.port for link in config.knet.links}
     for link in links:
-        port = configured_ports.get(link) or config.port + link
+        default_port = config.port + link
+        port = configured_ports.get(link) or default_port
         for path in _unicast_paths(addresses, link=link, port=port, tos=_KNET_TOS):
             if path.sender != path.receiver:
                 yield path
@@ -346,6 +369,14 @@ def _unicast_paths(
         )
 
 
+def link_numbers(addresses: Mapping[str, Mapping[int, Address]]) -> list[int]:
+    """Return the links on which any host has an address, in ascending order."""
+    links: set[int] = set()
+    for link_addresses in addresses.values():
+        links.update(link_addresses.keys())
+    return sorted(links)
+
+
 def addresses_on_link(addresses: Mapping[str, Mapping[int, Address]], link: int) -> dict[str, Address]:
     """Return the address on one link of each host that has such an address."""
     return {host: by_link[link] for host, by_link in addresses.items() if link in by_link}
@@ -360,9 +391,14 @@ def _totem_paths(config: ClusterConfig, token: Path) -> Iterator[Path]:
     yield token
     if token.sender == token.receiver:
         return
-    size = (config.net_mtu or _NET_MTU) - _HEADERS
+    net_mtu = config.net_mtu or _NET_MTU
+    message_size = net_mtu - _HEADERS
     group = config.group or group_of(config.name, token.source.version)
+    can_multicast = not config.broadcast and group.version == token.source.version
     if config.transport is Transport.UDPU:
-        yield replace(token, source_port=0, size=size)
-    elif not config.broadcast and group.version == token.source.version:
-        yield replace(token, destination=group, source_port=config.port - 1, ttl=config.ttl, size=size)
+        yield replace(token, source_port=0, size=message_size)  # The kernel chooses the source port.
+    elif can_multicast:
+        # Corosync sends its multicast from the port below the one on which it receives.
+        yield replace(
+            token, destination=group, source_port=config.port - 1, ttl=config.ttl, size=message_size
+        )

@@ -100,7 +100,8 @@ def find_cabling(
         link_endpoints = [endpoint for endpoint in endpoints if endpoint.link == link]
         link_cables = _cables_of(link_endpoints, wiring, names_on_switches)
         # A link uses the site's switches only if all of its cables end there.
-        if link_cables and all(cable.switch != STAND_IN for cable in link_cables.values()):
+        needs_stand_in = any(cable.switch == STAND_IN for cable in link_cables.values())
+        if link_cables and not needs_stand_in:
             cables |= link_cables
             vlans[link] = _vlan_of(link_endpoints[0], wiring)
     if not cables:
@@ -146,17 +147,24 @@ def _connect_hosts(
 ) -> None:
     """Find a switch port for each adapter. ``names`` holds the name that the switches use for each host."""
     described = [_describe_host(host, names[host.name], endpoints) for host in hosts]
-    first_addresses: dict[int, _TaggedAddress] = {}
-    for endpoint in sorted(endpoints, key=lambda endpoint: endpoint.link):
-        first_addresses.setdefault(endpoint.link, (endpoint.tag, endpoint.address))
-    wiring.connect(described, _labels(hosts, endpoints), list(first_addresses.values()))
+    wiring.connect(described, _labels(hosts, endpoints), _first_address_of_each_link(endpoints))
     # A stand-in that cannot use the real node's port is connected like a host with an unknown port.
     for endpoint in endpoints:
         card = Card(names[endpoint.host], endpoint.uplink.cards[0])
         is_stand_in = endpoint.host in application.stand_ins.values()
-        if is_stand_in and card in wiring.cables and not _suits(endpoint, wiring.cables[card], switches):
+        if not is_stand_in or card not in wiring.cables:
+            continue
+        if not _suits(endpoint, wiring.cables[card], switches):
             del wiring.cables[card]
     wiring.connect_remaining(described)
+
+
+def _first_address_of_each_link(endpoints: Sequence[Endpoint]) -> list[_TaggedAddress]:
+    """Return the VLAN tag and the address of the first endpoint on each link, in the order of the links."""
+    by_link: dict[int, _TaggedAddress] = {}
+    for endpoint in endpoints:
+        by_link.setdefault(endpoint.link, (endpoint.tag, endpoint.address))
+    return [by_link[link] for link in sorted(by_link)]
 
 
 def _cables_of(endpoints: Sequence[Endpoint], wiring: Wiring, names: Mapping[str, str]) -> dict[Card, Cable]:
@@ -194,7 +202,10 @@ def _endpoints(
 def _tag_and_mtu(
     hosts: Mapping[str, HostState], node: str, address: Address, adapter_name: str
 ) -> tuple[int, int | None]:
-    """Return the VLAN tag with which the frames from a node's address reach a switch or 0, and their MTU."""
+    """Return the VLAN tag with which the frames from a node's address reach a switch, and their MTU.
+
+    The tag is 0 for untagged frames.
+    """
     adapter = adapters_of(hosts[node])[adapter_name]
     owners = owners_of(hosts[node], address)
     if owners:
@@ -214,9 +225,12 @@ def _prefix_length(hosts: Mapping[str, HostState], application: Application, lin
     lengths: Counter[int] = Counter()
     for node, link_addresses in application.addresses.items():
         for address in hosts[node].addresses:
-            if address.ip == link_addresses.get(link) and address.version == version:
+            is_on_link = address.ip == link_addresses.get(link)
+            if is_on_link and address.version == version:
                 lengths[address.network.prefixlen] += 1
-    return max(lengths, key=lambda length: lengths[length], default=_USUAL_PREFIX[version])
+    if not lengths:
+        return _USUAL_PREFIX[version]
+    return max(lengths, key=lambda length: lengths[length])
 
 
 def _uplink_of(host: HostState, adapter: str) -> Uplink:
@@ -230,7 +244,10 @@ def _uplink_of(host: HostState, adapter: str) -> Uplink:
 
 
 def _known_names(hosts: Mapping[str, HostState], application: Application) -> dict[str, str]:
-    """Return the names that a neighbour table can show for the hosts, each with a node's first address."""
+    """Return the names that a neighbour table can show for the hosts, each with a node's first address.
+
+    The address is an empty string for aliases, and for hosts that have no address in the application.
+    """
     names = dict.fromkeys(hosts, "")
     for node, link_addresses in application.addresses.items():
         addresses = list(link_addresses.values())
@@ -268,10 +285,12 @@ def _describe_host(host: HostState, name: str, endpoints: Sequence[Endpoint]) ->
 
 
 def _addresses_above(host: HostState, adapter: str) -> Iterator[_TaggedAddress]:
+    """Yield the addresses that send through an adapter, each with its VLAN tag or with 0 if it has none."""
     for interface in host.interfaces:
         if adapter in adapters_below(host, interface.name):
             for address in interface.addresses:
-                yield vlan_tag(host, interface.name) or 0, address
+                tag = vlan_tag(host, interface.name) or 0
+                yield tag, address
 
 
 def _labels(hosts: Sequence[HostState], endpoints: Sequence[Endpoint]) -> dict[Address, list[str]]:
@@ -291,7 +310,11 @@ def _labels(hosts: Sequence[HostState], endpoints: Sequence[Endpoint]) -> dict[A
 def _suits(stand_in: Endpoint, cable: Cable, switches: Mapping[str, Switch]) -> bool:
     """Return whether a stand-in can use its node's port. It has no bond, and copies a peer's VLAN tag."""
     port = switches[cable.switch].group(cable.port)
-    return not port.members and (port.mode == "trunk") == bool(stand_in.tag)
+    if port.members:  # The port belongs to a port-channel.
+        return False
+    is_trunk = port.mode == "trunk"
+    sends_tags = bool(stand_in.tag)
+    return is_trunk == sends_tags
 
 
 def _needed_vlans(

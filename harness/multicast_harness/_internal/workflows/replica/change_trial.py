@@ -52,6 +52,13 @@ def try_in_replicas(
         after = _investigate(new, on_progress)
     except NoReplicaError as error:
         return _with_note(result, f"No replica was run, because {error}.")
+    return _apply_findings(result, before, after, restored)
+
+
+def _apply_findings(
+    result: CheckResult, before: Investigation, after: Investigation, restored: set[str]
+) -> CheckResult:
+    """Add a new loss to a result, or accept its changes in the ``restored`` files if no doubt remains."""
     distinct_assumptions = dict.fromkeys((*result.assumptions, *after.assumptions))
     result = replace(result, assumptions=tuple(distinct_assumptions))
     # If the first replica ran out of time, a loss in the second may not be new.
@@ -60,11 +67,12 @@ def try_in_replicas(
         return replace(result, losses=(*result.losses, loss))
     if doubt := _doubt(before, after):
         return _with_note(result, doubt)
-    # A change in a listing that was restored only in part may concern the omitted part.
-    incomplete = {
-        entry.file for entry in after.assumptions if entry.code is AssumptionCode.STATE_NOT_RESTORED
-    }
-    result = _accept_tested(result, restored - incomplete)
+    tested_files = set(restored)
+    for entry in after.assumptions:
+        # A change in a listing that was restored only in part may concern the omitted part.
+        if entry.code is AssumptionCode.STATE_NOT_RESTORED:
+            tested_files.discard(entry.file)
+    result = _accept_tested(result, tested_files)
     return _with_note(result, "A replica of the new state is healthy. Only the cluster's traffic was tested.")
 
 
@@ -119,6 +127,7 @@ def _new_loss(before: Investigation, after: Investigation) -> ConnectivityLoss |
     daemon_now_fails = new.daemon_fails and not old.daemon_fails
     if not lost and not daemon_now_fails:
         return None
+    # A setting that already dropped traffic before the change is not blamed.
     old_settings = {(culprit.host, culprit.quote) for culprit in old.culprits}
     causes = [culprit for culprit in new.culprits if (culprit.host, culprit.quote) not in old_settings]
     symptom = "cluster traffic is lost" if lost else "corosync fails"

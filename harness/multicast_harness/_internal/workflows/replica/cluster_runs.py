@@ -115,7 +115,8 @@ class ClusterRuns:
     def _prolong_if_stalled(self, run: FaultRun) -> FaultRun:
         """Return a longer run if it matches better. A stalled ring takes minutes to break up."""
         has_broken_up = self.observed is not None and self.observed.has_cluster_fault
-        if not (run.health.symptom.is_only_stalled and has_broken_up):
+        may_break_up_later = run.health.symptom.is_only_stalled and has_broken_up
+        if not may_break_up_later:
             return run
         longer = self.run_fault(replace(run.scenario.onset, is_prolonged=True))
         return longer if longer.rank < run.rank else run
@@ -167,9 +168,10 @@ class ClusterRuns:
         observed = self.observed or Symptom()
         # Usually, a setting changes under a running cluster.
         yield [Onset(healthy=resets)]
-        if resets and observed.restarted:
+        if resets and observed.restarted:  # The evidence shows that corosync restarted around the incident.
             yield [Onset(healthy=resets, forgetful=faulty_nodes, restarted=observed.restarted)]
-        if late_starts := _late_starts(resets, faulty_nodes, cut_off_nodes(observed)):
+        late_starts = _late_starts(resets, faulty_nodes, cut_off_nodes(observed))
+        if late_starts:
             yield late_starts
         # Cached neighbour entries can hide a fault for longer than a run lasts.
         if faulty_nodes:
@@ -185,6 +187,7 @@ class ClusterRuns:
         self, scenario: ClusterScenario, *, fix: Sequence[HostChange] | None, restarts: bool = False
     ) -> str:
         """Start a run unless it has been started, and return its key."""
+        # The job consists of everything that can differ between the scenarios of one replica.
         job = (
             scenario.onset,
             None if fix is None else tuple(fix),
@@ -221,7 +224,7 @@ class ClusterRuns:
             return (), True
         differences = tuple(health.differences(observed))
         if not _shows_fault(observed):
-            if not differences:
+            if not differences:  # The replica's fault is a difference in itself.
                 differences = ("that the cluster still works",)
             # An idle ring does not notice the loss of multicast, but the replica is under load.
             loses_multicast = any(path.destination.is_multicast for path in self.lost)
@@ -230,6 +233,7 @@ class ClusterRuns:
         return differences, is_compatible
 
     def _can_timing_explain(self, observed: Symptom, reproduced: Symptom, onset: Onset) -> bool:
+        """Return whether the fault of a run could also produce the observed state, at another time."""
         if onset.injection is not None:  # A ring that keeps re-forming shows any membership at some time.
             return observed.is_unsettled and reproduced.is_stalled
         if observed.lacks_device:
@@ -242,7 +246,8 @@ class ClusterRuns:
             return
         for path in self.replica.application.paths:
             # Only the path of the token has the same port at both ends.
-            if path.source_port == path.port and path.sender != path.receiver:
+            carries_token = path.source_port == path.port
+            if carries_token and path.sender != path.receiver:
                 delivery = Delivery.NONE if path in self.lost else Delivery.ALL
                 yield Direction(path.link, path.sender, path.receiver), delivery
 
@@ -269,5 +274,8 @@ def _shows_fault(observed: Symptom) -> bool:
 
 
 def _health(history: History, since_s: float, until_s: float) -> RunHealth:
-    cluster = next(tool for tool in history.plan.tools if isinstance(tool, PlanCorosync))
-    return measure_health(history, cluster, (since_s, until_s), {node: node for node in cluster.hosts})
+    """Measure the health of the cluster in a period of a run."""
+    clusters = [tool for tool in history.plan.tools if isinstance(tool, PlanCorosync)]
+    cluster = clusters[0]
+    unchanged_names = {node: node for node in cluster.hosts}
+    return measure_health(history, cluster, (since_s, until_s), unchanged_names)

@@ -92,8 +92,10 @@ class ClusterScenario:
         # After IGMP works again, the memberships return with the next query.
         next_query_s = membership_expiry_s // 2
         self.recovered_s = self.observed_s + max(_NEIGHBOUR_EXPIRY_S, next_query_s) + self.stable_s
+        """The time by which the fix must have healed the cluster."""
         rolling_restart_s = len(application.daemon_hosts) * self._start_s
         self.restarted_s = self.recovered_s + rolling_restart_s + self.stable_s
+        """The time by which the cluster must be healthy again, after each node has restarted corosync."""
 
     def sections(self, fix: Sequence[HostChange] | None = None, *, restarts: bool = True) -> Section:
         """Return the scenario without expectations. It has the variant ``fix`` if a ``fix`` is given."""
@@ -107,8 +109,9 @@ class ClusterScenario:
         if fix is not None:
             end_s = self.restarted_s if restarts else self.recovered_s
             variants[FIX] = {"role": FIX, "duration": duration(end_s + 1)}
-            if steps := BlockList(self._fix_steps(states, fix, restarts=restarts)):
-                variants[FIX]["timeline"] = steps
+            fix_timeline = BlockList(self._fix_steps(states, fix, restarts=restarts))
+            if fix_timeline:
+                variants[FIX]["timeline"] = fix_timeline
         sections = {
             "scenario": "A replica",
             "source": "mcast diagnose",
@@ -177,7 +180,8 @@ class ClusterScenario:
     def _fault_steps(self, states: LinuxStates) -> Iterator[Section]:
         """Yield the timeline steps with which the fault begins."""
         onset = self.onset
-        steps = list(states.configure((*onset.permanent, *onset.healthy), onset.permanent))
+        initial_changes = (*onset.permanent, *onset.healthy)
+        steps = list(states.configure(before=initial_changes, after=onset.permanent))
         steps += states.revert(onset.healthy, "healthy")
         for host in onset.forgetful:
             flush = {"node": host, "commands": format_commands([_FLUSH_NEIGHBOURS])}
@@ -193,14 +197,15 @@ class ClusterScenario:
     ) -> Iterator[Section]:
         """Yield the timeline steps that apply a fix, and those that then restart one node at a time."""
         permanent = self.onset.permanent
-        steps = list(states.configure(permanent, (*permanent, *fix)))
+        steps = list(states.configure(before=permanent, after=(*permanent, *fix)))
         steps += states.apply(fix, "fixed")
         if self.onset.injection is not None:
             steps += self.onset.injection.removal
         yield from _at(self.observed_s + 1, steps)
         if restarts:
             for index, node in enumerate(self._replica.application.daemon_hosts):
-                yield from _at(self.recovered_s + 1 + index * self._start_s, [{"restart_corosync": node}])
+                restart_s = self.recovered_s + 1 + index * self._start_s
+                yield from _at(restart_s, [{"restart_corosync": node}])
 
 
 def injection_duration_s(replica: SiteReplica) -> int:

@@ -107,7 +107,8 @@ class Corosync:
     def __init__(self, trials: Trials, runs: ClusterRuns) -> None:
         self._trials = trials
         self.runs = runs
-        self.working = frozenset(working_paths(runs.observed or Symptom(), trials.application.paths))
+        observed = runs.observed or Symptom()
+        self.working = frozenset(working_paths(observed, trials.application.paths))
         self.fault: FaultRun | None = None
         self.fix: FixRun | None = None
 
@@ -135,10 +136,14 @@ class Corosync:
     def test_fix(self, changes: Sequence[HostChange]) -> list[str]:
         """Apply the changes, restart corosync on each node in turn, and describe what fails."""
         assert self.fault is not None
-        self.fix = fix = self.runs.run_fix(self.fault.scenario.onset, changes)
-        if fix.errors or fix.survives_restarts:
-            return list(fix.errors)
-        return [_FAILS_AT_RESTART if fix.recovers else _NOT_HEALED]
+        self.fix = self.runs.run_fix(self.fault.scenario.onset, changes)
+        if self.fix.errors:
+            return list(self.fix.errors)
+        if self.fix.survives_restarts:
+            return []
+        if self.fix.recovers:
+            return [_FAILS_AT_RESTART]
+        return [_NOT_HEALED]
 
 
 def _unicast_senders(lost: Sequence[Path]) -> list[str]:

@@ -16,6 +16,7 @@ from multicast_harness._internal.workflows.replica.kernel_state.model import (
     HostChange,
     StateClass,
     Suspect,
+    changes_to,
 )
 from multicast_harness._internal.workflows.replica.search import smallest_set, without_redundant
 from multicast_harness._internal.workflows.replica.switch_suspects import edits_only
@@ -142,7 +143,10 @@ class CauseSearch:
     @property
     def _first_senders(self) -> Sequence[str]:
         """The hosts to try as the first sender. In a large cluster, these include the affected nodes."""
-        return self._trials.application.daemon_hosts or sorted({path.sender for path in self._paths})
+        daemon_hosts = self._trials.application.daemon_hosts
+        if daemon_hosts:
+            return daemon_hosts
+        return sorted({path.sender for path in self._paths})
 
     def _find_first_sender(self) -> str:
         """Return a host that must send first for a fault to appear, or an empty string if none must.
@@ -170,12 +174,12 @@ class CauseSearch:
             if cause.rule and len(equal_rules) > 1:
                 continue
             lost_through_cause = trials.lost(self._resets_except(cause), self._paths) - lost_anyway
-            if lost_through_cause <= survived:
+            if lost_through_cause.issubset(survived):
                 findings.causes.remove(cause)
                 findings.latent.append(cause)
 
-    def _resets_except(self, kept: Suspect) -> list[HostChange]:
-        return _resets(culprit for culprit in self.findings.culprits if culprit is not kept)
+    def _resets_except(self, unchanged: Suspect) -> list[HostChange]:
+        return _resets(culprit for culprit in self.findings.culprits if culprit is not unchanged)
 
     def _add_equal_rules(self) -> None:
         """Add the rules that cause the same fault on other nodes, or in the other direction.
@@ -186,18 +190,18 @@ class CauseSearch:
         """
         findings, trials = self.findings, self._trials
         causing_rules = {cause.rule for cause in findings.causes if cause.rule}
-        equal_rules = [
-            suspect
-            for suspect in self._suspects
-            if suspect.rule in causing_rules and suspect not in findings.culprits
-        ]
+        equal_rules = []
+        for suspect in self._suspects:
+            is_culprit = suspect in findings.culprits
+            if suspect.rule in causing_rules and not is_culprit:
+                equal_rules.append(suspect)
 
         def heals(tried: Sequence[Suspect]) -> bool:
             return not trials.lost(_resets([*findings.culprits, *tried]), self._paths)
 
         trials.is_one_way = True
-        needs_equal_rules = bool(equal_rules) and not heals(()) and heals(equal_rules)
-        if needs_equal_rules:
+        one_direction_fails = bool(equal_rules) and not heals(())
+        if one_direction_fails and heals(equal_rules):
             findings.causes += without_redundant(equal_rules, heals)
         else:
             trials.is_one_way = False
@@ -238,7 +242,9 @@ class CauseSearch:
 
         ``is_repaired`` is true if the repairs for the ``probe_causes`` are known to heal the daemon.
         """
-        probe_causes_suffice = is_repaired or (bool(probe_causes) and self._heals_daemon(probe_causes))
+        probe_causes_suffice = is_repaired
+        if probe_causes and not is_repaired:
+            probe_causes_suffice = self._heals_daemon(probe_causes)
         if probe_causes_suffice:
             cluster = self._trials.application.cluster
             if cluster is not None and cluster.transport is Transport.KNET:
@@ -250,14 +256,15 @@ class CauseSearch:
             return None
         return without_redundant(probe_causes + further_causes, self._heals_daemon)
 
-    def _find_daemon_causes(self, known: Sequence[Suspect]) -> list[Suspect] | None:
+    def _find_daemon_causes(self, probe_causes: Sequence[Suspect]) -> list[Suspect] | None:
         """Return the further settings whose reset heals the daemon, or None if the search finds none."""
-        # Probes do not read the daemon's files, so these files are now the most likely cause.
-        suspects = [suspect for suspect in self._ranked(self._trials.hosts) if suspect not in known]
+        ranked = self._ranked(self._trials.hosts)
+        suspects = [suspect for suspect in ranked if suspect not in probe_causes]
+        # Probes do not read the daemon's files, so these files are now the most likely cause and come first.
         suspects.sort(key=lambda suspect: suspect.state_class is not StateClass.FILE)
 
         def heals(tried: Sequence[Suspect]) -> bool:
-            return self._heals_daemon([*known, *tried])
+            return self._heals_daemon([*probe_causes, *tried])
 
         return self._search(suspects, heals, self._paths)
 
@@ -267,10 +274,12 @@ class CauseSearch:
         probe_causes = findings.causes
         # The load of a replica is assumed, so a queue that only fails under it is not a second cause.
         latent_queues = []
-        if any(cause in probe_causes for cause in causes):
+        has_probe_cause = any(cause in probe_causes for cause in causes)
+        if has_probe_cause:
             added = [cause for cause in causes if cause not in probe_causes]
             latent_queues = [cause for cause in added if cause.state_class is StateClass.QUEUE]
-        findings.latent = [suspect for suspect in findings.culprits if suspect not in causes] + latent_queues
+        harmless_to_daemon = [suspect for suspect in findings.culprits if suspect not in causes]
+        findings.latent = harmless_to_daemon + latent_queues
         findings.causes = [cause for cause in causes if cause not in latent_queues]
         findings.repairs = []  # The old repairs must not be reported if the next step is interrupted.
         findings.repairs = self._repairs_for_probes()
@@ -281,7 +290,7 @@ class CauseSearch:
         still_lost = trials.lost(_resets(culprits), self._paths)
 
         def works(tried: Sequence[HostChange]) -> bool:
-            return trials.lost(tried, self._paths) <= still_lost
+            return trials.lost(tried, self._paths).issubset(still_lost)
 
         def works_without_side_effects(tried: Sequence[HostChange]) -> bool:
             return works(tried) and not trials.side_effects(tried)
@@ -301,13 +310,16 @@ class CauseSearch:
         findings.doubts += self._test_fix(findings.changes)
         findings.doubts += self._describe_remaining_loss()
         findings.doubts += self._describe_side_effects()
-        # The reset of a firewall rule only edits the replica's document, so the user cannot apply it.
-        lacks_repair = any(
-            suspect.state_class is StateClass.FIREWALL and change is suspect.reset
-            for suspect, change in findings.corrections
-        )
-        findings.is_verified = not lacks_repair and not findings.doubts
+        findings.is_verified = not self._lacks_repair() and not findings.doubts
         self._check_undo()
+
+    def _lacks_repair(self) -> bool:
+        """Return whether the search has found no change for a firewall rule that the user can apply."""
+        for suspect, change in self.findings.corrections:
+            # The reset of a firewall rule only edits the replica's document.
+            if suspect.state_class is StateClass.FIREWALL and change is suspect.reset:
+                return True
+        return False
 
     def _describe_remaining_loss(self) -> list[str]:
         """Return a doubt if the repairs leave a path broken, and otherwise an empty list."""
@@ -327,7 +339,10 @@ class CauseSearch:
 
     def _first_path_in(self, paths: Collection[Path]) -> Path | None:
         """Return the first of some paths in the application's order, which is the same in every run."""
-        return next((path for path in self._paths if path in paths), None)
+        for path in self._paths:
+            if path in paths:
+                return path
+        return None
 
     def _drop_covered_repairs(self) -> None:
         """Remove the settings that other repairs already bypass, such as a later rule of the same chain."""
@@ -346,19 +361,37 @@ class CauseSearch:
 
     def _is_covered(self, index: int, host: str, changes: list[HostChange]) -> bool:
         """Return whether the other changes to a host make its change at ``index`` unnecessary."""
-        others = changes[:index] + changes[index + 1 :]
-        if not any(other_host == host for other_host, _ in others):
+        other_changes = changes[:index] + changes[index + 1 :]
+        if not changes_to(host, other_changes):
             return False
-        return self._trials.lost(others, self._paths) <= self._trials.lost(changes, self._paths)
+        lost_without_change = self._trials.lost(other_changes, self._paths)
+        lost_with_change = self._trials.lost(changes, self._paths)
+        return lost_without_change.issubset(lost_with_change)
 
     def _add_culprits_for_lost_paths(self, *, as_latent: bool) -> frozenset[Path]:
         """Add the settings that drop probes to the causes in ``findings``, or to its latent settings.
 
-        Each round heals one pair of hosts. Return the paths that are still lost.
+        Return the paths that are still lost.
+        """
+        findings = self.findings
+        target_list = findings.latent if as_latent else findings.causes
+        other_culprits = [culprit for culprit in findings.culprits if culprit not in target_list]
+        still_lost = self._heal_pair_by_pair(target_list)
+
+        def heals_as_much(tried: Sequence[Suspect]) -> bool:
+            resets = _resets([*other_culprits, *tried])
+            return self._trials.lost(resets, self._paths).issubset(still_lost)
+
+        # The reset for a later pair can make that for an earlier pair unnecessary.
+        target_list[:] = without_redundant(target_list, heals_as_much)
+        return still_lost
+
+    def _heal_pair_by_pair(self, target_list: list[Suspect]) -> frozenset[Path]:
+        """Add the culprits for one pair of hosts at a time to a list in ``findings``.
+
+        Return the paths that are still lost.
         """
         findings, trials = self.findings, self._trials
-        extended = findings.latent if as_latent else findings.causes
-        other_culprits = [culprit for culprit in findings.culprits if culprit not in extended]
         unexplained_paths: set[Path] = set()
         unexplained_pairs = 0
         still_lost = trials.lost(_resets(findings.culprits), self._paths)
@@ -373,14 +406,8 @@ class CauseSearch:
                 unexplained_pairs += 1
                 unexplained_paths.update(paths)
             else:
-                extended.extend(new_culprits)
+                target_list.extend(new_culprits)
             still_lost = trials.lost(_resets(findings.culprits), self._paths)
-
-        def heals_as_much(tried: Sequence[Suspect]) -> bool:
-            return trials.lost(_resets([*other_culprits, *tried]), self._paths) <= still_lost
-
-        # The reset for a later pair can make that for an earlier pair unnecessary.
-        extended[:] = without_redundant(extended, heals_as_much)
         return still_lost
 
     def _paths_between(self, pair: set[str], link: int) -> list[Path]:
@@ -392,18 +419,21 @@ class CauseSearch:
 
         A replica of only that pair is quicker, and is used unless the loss depends on a third host.
         """
-        for hosts in (pair, set(self._trials.hosts)):
-            if self._trials.lost(_resets(self.findings.culprits), paths, hosts):
-                settings = self._heal_paths(paths, hosts)
-                if settings is not None:
-                    return settings
+        all_hosts = set(self._trials.hosts)
+        for hosts in (pair, all_hosts):
+            shows_loss = self._trials.lost(_resets(self.findings.culprits), paths, hosts)
+            if not shows_loss:
+                continue
+            settings = self._heal_paths(paths, hosts)
+            if settings is not None:
+                return settings
         return None
 
     def _heal_paths(self, paths: Sequence[Path], hosts: set[str]) -> list[Suspect] | None:
         """Search the suspects of some hosts for those that drop the probes on some paths."""
-        known = self.findings.culprits
+        culprits = self.findings.culprits
         ranked = self._ranked({*hosts, *self._trials.replica.helpers})
-        untested = [suspect for suspect in ranked if suspect not in known]
+        untested = [suspect for suspect in ranked if suspect not in culprits]
         # Probes do not read files.
         suspects = [suspect for suspect in untested if suspect.state_class is not StateClass.FILE]
 
@@ -412,7 +442,7 @@ class CauseSearch:
                 f"probing {paths[0].sender} and {paths[0].receiver} in the replica, with {len(tried)} of "
                 f"{count(len(suspects), 'setting')} reset"
             )
-            return not self._trials.lost(_resets([*known, *tried]), paths, hosts)
+            return not self._trials.lost(_resets([*culprits, *tried]), paths, hosts)
 
         return self._search(suspects, heals, paths)
 
@@ -420,22 +450,22 @@ class CauseSearch:
         self, suspects: Sequence[Suspect], heals: Callable[[Sequence[Suspect]], bool], paths: Sequence[Path]
     ) -> list[Suspect] | None:
         """Return a smallest set that heals, among some suspects or else among those of the switches."""
+        if on_hosts := smallest_set(suspects, heals):
+            return on_hosts
+        if on_switches := self._heal_on_switches(heals, paths):
+            return on_switches
         # The search among groups of suspects is slow and rarely needed, so it comes last.
-        return (
-            smallest_set(suspects, heals)
-            or self._heal_on_switches(heals, paths)
-            or smallest_set(suspects, heals, _group)
-        )
+        return smallest_set(suspects, heals, _group)
 
     def _heal_on_switches(
         self, heals: Callable[[Sequence[Suspect]], bool], paths: Sequence[Path]
     ) -> list[Suspect] | None:
         """Try the changes to the switches singly and in pairs, because many of them exclude each other."""
-        known = self.findings.culprits
+        culprits = self.findings.culprits
         unrelated_ports = self._trials.replica.network.ports_without(paths)
         suspects = []
         for suspect in self._suspects:
-            is_untested = suspect.state_class is StateClass.SWITCH and suspect not in known
+            is_untested = suspect.state_class is StateClass.SWITCH and suspect not in culprits
             if is_untested and not edits_only(suspect, unrelated_ports):
                 suspects.append(suspect)
         for suspect in suspects:
@@ -458,7 +488,7 @@ class CauseSearch:
                 by_host[suspect.host].append(suspect)
         # The most likely suspect of every host precedes the second suspect of any host.
         ranked = []
-        for same_rank in zip_longest(*by_host.values()):
+        for same_rank in zip_longest(*by_host.values()):  # None fills in for a host with fewer suspects.
             ranked += [suspect for suspect in same_rank if suspect is not None]
         return ranked
 
@@ -511,7 +541,8 @@ class CauseSearch:
         host_paths = [path for path in self._paths if cause.host in {path.sender, path.receiver}]
         if not host_paths:  # The host, such as a hypervisor, can only forward the traffic.
             host_paths = list(self._paths)
-        if len({path.link for path in host_paths}) == 1:
+        links = {path.link for path in host_paths}
+        if len(links) == 1:
             return host_paths
         lost = self._trials.lost(self._resets_except(cause), self._paths)
         disrupted_links = {path.link for path in lost}
@@ -524,7 +555,8 @@ class CauseSearch:
         if not any(change.undo for change in findings.repairs):
             return
         result = self._trials.apply_and_undo(findings.changes, self._paths)
-        findings.doubts += [error for error in result.stage_errors if error not in findings.doubts]
+        new_errors = [error for error in result.stage_errors if error not in findings.doubts]
+        findings.doubts += new_errors
         if findings.lost and not result.lost:
             findings.doubts.append("in the replica, the undo commands did not restore the original state")
 

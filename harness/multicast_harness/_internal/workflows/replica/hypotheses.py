@@ -14,7 +14,7 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directi
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.linux_commands import command
 from multicast_harness._internal.workflows.health.symptom import Symptom
-from multicast_harness._internal.workflows.replica.application import addresses_on_link
+from multicast_harness._internal.workflows.replica.application import QUORUM_DEVICE_LINK, addresses_on_link
 from multicast_harness._internal.workflows.replica.linux_states import Section, format_commands
 from multicast_harness._internal.workflows.replica.site_replica import SiteReplica
 
@@ -61,7 +61,9 @@ class Hypothesis:
             return Delivery.ALL
         if direction.sender in self.hosts and outbound != Delivery.ALL:
             return outbound
-        return inbound if direction.receiver in self.hosts else Delivery.ALL
+        if direction.receiver in self.hosts:
+            return inbound
+        return Delivery.ALL
 
     def fits(self, observed: Symptom) -> bool:
         """Return whether the counters and logs that a run does not reproduce allow this fault."""
@@ -77,13 +79,15 @@ class Hypothesis:
             return False
         is_one_way_random = self.kind is HypothesisKind.RANDOM_LOSS and Delivery.ALL in self.delivery
         if is_one_way_random and not observed.directions:
-            return False  # Loss in both directions stands for all three cases.
+            # The evidence cannot tell the directions apart, so only random loss in both is tested.
+            return False
         return all(self._allows(direction, seen) for direction, seen in observed.directions.items())
 
     def _allows(self, direction: Direction, seen: Delivery) -> bool:
         """Return whether this fault can lead to the observed delivery in one direction."""
         if self.kind is HypothesisKind.FOREIGN_DEVICE:  # It takes only packets that are sent to the node.
-            return direction.sender not in self.hosts or seen != Delivery.NONE
+            loses_all_sent_packets = direction.sender in self.hosts and seen == Delivery.NONE
+            return not loses_all_sent_packets
         if self.kind is HypothesisKind.RATE_LIMIT and seen == Delivery.SOME:
             return True  # A rate limit drops small packets too while the link is busy.
         return seen == self.delivery_in(direction)
@@ -110,16 +114,20 @@ def list_hypotheses(
         preferred.append(HypothesisKind.RANDOM_LOSS)
 
     def rank(hypothesis: Hypothesis) -> int:
-        return preferred.index(hypothesis.kind) if hypothesis.kind in preferred else len(preferred)
+        if hypothesis.kind in preferred:
+            return preferred.index(hypothesis.kind)
+        return len(preferred)
 
     return sorted(fitting, key=rank)
 
 
 def _suspect_links(replica: SiteReplica, observed: Symptom) -> tuple[int, ...]:
     """Return the corosync links on which the evidence shows failures, or else all links."""
-    all_links = {path.link for path in replica.application.paths if path.link >= 0}
-    failed = {link for link, _ in _failed_links(observed)}
-    return tuple(sorted((all_links & failed) or all_links))
+    all_links = {path.link for path in replica.application.paths if path.link != QUORUM_DEVICE_LINK}
+    failed_links = {link for link, _ in _failed_links(observed) if link in all_links}
+    if failed_links:
+        return tuple(sorted(failed_links))
+    return tuple(sorted(all_links))
 
 
 def _suspect_nodes(replica: SiteReplica, observed: Symptom, hinted: Sequence[str]) -> list[tuple[str, ...]]:
@@ -138,7 +146,8 @@ def _suspect_nodes(replica: SiteReplica, observed: Symptom, hinted: Sequence[str
         return [tuple(nodes)]
     places: list[tuple[str, ...]] = [(name,) for name in most_affected]
     # A failure that does not involve the most affected node suggests that the fault separates two groups.
-    if any(most_affected[0] not in pair for pair in failed_pairs):
+    has_unrelated_failure = any(most_affected[0] not in pair for pair in failed_pairs)
+    if has_unrelated_failure:
         group = _group_of(most_affected[0], nodes, failed_pairs)
         if len(group) > 1:
             places.insert(0, group)
@@ -154,12 +163,14 @@ def _nodes_in_most_pairs(nodes: list[str], pairs: list[frozenset[str]]) -> list[
 
 def _break_tie(tied: list[str], nodes: list[str], observed: Symptom, hinted: Sequence[str]) -> list[str]:
     """Return the few ``tied`` nodes that the first useful hint singles out, or an empty list."""
-    for hinted_nodes in (observed.receive_errors, hinted, _node_behind_starvation(nodes, observed)):
+    hints = (observed.receive_errors, hinted, _node_behind_starvation(nodes, observed))
+    for hinted_nodes in hints:
         singled_out = [name for name in tied if name in hinted_nodes]
         if len(singled_out) > _MAX_PLACES:
             # A finding on most nodes is an effect of a fault at the other nodes.
             singled_out = [name for name in tied if name not in hinted_nodes]
-        if 0 < len(singled_out) <= _MAX_PLACES and singled_out != tied:
+        narrows_down = bool(singled_out) and singled_out != tied
+        if narrows_down and len(singled_out) <= _MAX_PLACES:
             return singled_out
     return []
 
@@ -199,14 +210,17 @@ def _separated(observed: Symptom, nodes: Sequence[str]) -> set[frozenset[str]]:
     """
     pairs = set()
     for node, view in observed.views.items():
-        is_alone = view.count == 1 and (not observed.is_unsettled or node in observed.agreed_views)
-        if is_alone:
+        may_be_transient = observed.is_unsettled and node not in observed.agreed_views
+        has_peers = view.count is not None and view.count > 1
+        if view.count == 1 and not may_be_transient:
             members = frozenset({node})
-        elif view.members and (view.count or 0) > 1:
+        elif view.members and has_peers:
             members = view.members
         else:
             continue
-        pairs |= {frozenset((node, peer)) for peer in nodes if peer not in members}
+        for peer in nodes:
+            if peer not in members:
+                pairs.add(frozenset((node, peer)))
     return pairs
 
 
@@ -298,7 +312,8 @@ class _ReplicaFaults(CableFaults):
             for link in links:
                 cables += replica.network.cables(host, link)
         names = "some or all nodes" if hosts == replica.application.daemon_hosts else listed(hosts)
-        super().__init__(hosts, links, list(dict.fromkeys(cables)), names)
+        distinct_cables = list(dict.fromkeys(cables))  # Several links can share a cable.
+        super().__init__(hosts, links, distinct_cables, names)
         self._replica = replica
 
     def hypotheses(self, duration_s: float) -> Iterator[Hypothesis]:

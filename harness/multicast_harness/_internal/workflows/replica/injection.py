@@ -42,6 +42,7 @@ class Injections:
         assert runs.observed is not None
         duration_s = injection_duration_s(runs.replica)
         hypotheses = list_hypotheses(runs.replica, runs.observed, suspected, hinted, duration_s)
+        # All runs start in the background, and the loop below waits for each in turn.
         runs.start([Onset(injection=hypothesis, permanent=self.resets) for hypothesis in hypotheses])
         compatible: list[tuple[Hypothesis, FaultRun]] = []
         exact: list[tuple[Hypothesis, FaultRun]] = []

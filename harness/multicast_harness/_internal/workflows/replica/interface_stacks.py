@@ -43,7 +43,10 @@ def adapters_below(host: HostState, name: str) -> list[str]:
 
 def vlan_tag(host: HostState, name: str) -> int | None:
     """Return the VLAN ID with which an interface's frames are tagged, or None if they are untagged."""
-    return next((interface.vlan for interface in stack_of(host, name) if interface.vlan), None)
+    for interface in stack_of(host, name):
+        if interface.vlan:
+            return interface.vlan
+    return None
 
 
 def uplinks_of(host: HostState, port: str) -> list[str]:
@@ -51,22 +54,27 @@ def uplinks_of(host: HostState, port: str) -> list[str]:
     adapters: list[str] = []
     for _, bridge in _reached_bridges(host, port):
         adapters += adapters_below(host, bridge.name)
-    return [name for name in dict.fromkeys(adapters) if name != port]
+    distinct_adapters = dict.fromkeys(adapters)
+    return [name for name in distinct_adapters if name != port]
 
 
 def guest_tag(host: HostState, port: str) -> int | None:
     """Return the VLAN ID that a hypervisor adds to the frames from a guest's port, or None."""
     by_name = {interface.name: interface for interface in host.interfaces}
-    for entry, bridge in _reached_bridges(host, port):
-        for name in bridge.lower:
-            is_uplink = any(by_name[adapter].cable is None for adapter in adapters_below(host, name))
+    for entry_port, bridge in _reached_bridges(host, port):
+        for bridge_port in bridge.lower:
+            # Only the adapters that lead to guests have a cable.
+            adapters = adapters_below(host, bridge_port)
+            is_uplink = any(by_name[adapter].cable is None for adapter in adapters)
             if not is_uplink:
                 continue
-            if tag := vlan_tag(host, name):
+            if tag := vlan_tag(host, bridge_port):
                 return tag
             # A bridge that filters VLANs sends the frames untagged only in the uplink's own PVID.
-            pvid = by_name[entry].pvid
-            return None if pvid == by_name[name].pvid else pvid
+            guest_vlan = by_name[entry_port].pvid
+            if guest_vlan == by_name[bridge_port].pvid:
+                return None
+            return guest_vlan
     return None
 
 

@@ -101,9 +101,8 @@ class Investigation:
     @property
     def assumptions(self) -> tuple[Assumption, ...]:
         """The differences between the replica and the real network."""
-        stand_ins = (
-            AssumptionCode.REPLICA_STAND_IN.assumption(file=SOURCE, reason=text) for text in self._stand_ins()
-        )
+        code = AssumptionCode.REPLICA_STAND_IN
+        stand_ins = [code.assumption(file=SOURCE, reason=text) for text in self._stand_ins()]
         return (*stand_ins, *self.replica.assumptions)
 
     @property
@@ -118,15 +117,17 @@ class Investigation:
         """Describe the stand-ins and the assumptions that the experiments have introduced."""
         if self.omitted_switches:
             yield f"the imported switches are left out, because {self.omitted_switches}"
-        first_in_fault_run = self.fault.scenario.onset.first_sender if self.fault else ""
-        first_sender = first_in_fault_run or self.trials.first_sender
+        first_sender = self.trials.first_sender
+        if self.fault is not None and self.fault.scenario.onset.first_sender:
+            first_sender = self.fault.scenario.onset.first_sender
         if first_sender:
             yield (
                 f"{first_sender} is assumed to have sent first, with empty neighbour and connection tables; "
                 "the fault does not appear otherwise"
             )
         untested = "and its configuration is not tested"
-        if isinstance(self.daemon, Corosync) and (reason := self.daemon.runs.why_built_in):
+        if isinstance(self.daemon, Corosync) and not self.runs_real_daemon:
+            reason = self.daemon.runs.why_built_in
             yield f"corosync {reason}, so the built-in cluster node stands in for it, {untested}"
         elif self.replica.application.keepalived is not None and not self.runs_real_daemon:
             yield f"keepalived is not installed on this machine, so probes stand in for it, {untested}"
@@ -163,9 +164,13 @@ class _Investigator:
         self._stack = stack
         self._backend = backends.default_for_replicas()
         self._is_virtual = self._backend == backends.VIRTUAL
-        self._budget = Budget(DEFAULT_S[self._is_virtual] if question.within_s is None else question.within_s)
-        hosts = len(site.inputs.snapshots)
-        self._lab = stack.enter_context(closing(TrialLab(self._backend, hosts, self._budget)))
+        within_s = question.within_s
+        if within_s is None:
+            within_s = DEFAULT_S[self._is_virtual]
+        self._budget = Budget(within_s)
+        host_count = len(site.inputs.snapshots)
+        self._lab = TrialLab(self._backend, host_count, self._budget)
+        stack.enter_context(closing(self._lab))
         self.result: Investigation | None = None
 
     def run(self) -> None:
@@ -196,18 +201,20 @@ class _Investigator:
             if not self._site.switches:
                 raise
             result = self._restore(has_switches=False)
-            result.omitted_switches = f"a lab cannot run them ({str(error).splitlines()[0]})"
+            first_line = str(error).splitlines()[0]
+            result.omitted_switches = f"a lab cannot run them ({first_line})"
             return result
 
     def _restore(self, *, has_switches: bool, has_device: bool = True) -> Investigation:
         """Build a replica and store it as the result. Its quorum server works only if the real one does."""
         result = self._build_result(has_switches=has_switches, has_device=has_device)
         application = result.replica.application
-        server_paths = {path for path in application.paths if path.link == QUORUM_DEVICE_LINK}
+        has_server = any(path.link == QUORUM_DEVICE_LINK for path in application.paths)
         observed = self._question.observed
-        if not server_paths or observed is None:
+        if not has_server or observed is None:
             return result
-        if not observed.lacks_device and not _nodes_reaching_server(result.trials):
+        only_replica_lacks_vote = not observed.lacks_device and not _nodes_reaching_server(result.trials)
+        if only_replica_lacks_vote:
             # The archives do not show the network between the nodes and the server.
             return self._restore(has_switches=has_switches, has_device=False)
         if not observed.has_cluster_fault:
@@ -215,6 +222,7 @@ class _Investigator:
 
         symptom = in_replica(observed, application)
         connected_in_replica = _nodes_reaching_server(result.trials)
+        # These nodes reach the server in the replica, but are known not to reach the real one.
         disconnected = [node for node in connected_in_replica if symptom.has_server.get(node) is False]
         if disconnected and symptom.lacks_server:
             # A server that works would give the replica a vote that the real cluster does not have.
@@ -271,7 +279,7 @@ class _Investigator:
         try:
             search.run()
         except (StalledError, ScenarioError) as error:
-            if not isinstance(result.daemon, Corosync) or result.daemon.runs.why_built_in:
+            if not isinstance(result.daemon, Corosync) or not result.runs_real_daemon:
                 raise
             if isinstance(error, ScenarioError):
                 reason = f"cannot run in a lab with these files ({error.problems[0].message})"
@@ -307,9 +315,8 @@ class _Investigator:
         """Inject faults into a cluster that is healthy in its recorded state."""
         daemon, question = result.daemon, self._question
         if isinstance(daemon, Corosync) and self._needs_hypotheses(daemon):
-            result.injections.resets = tuple(
-                (culprit.host, culprit.reset) for culprit in result.findings.culprits
-            )
+            resets = [(culprit.host, culprit.reset) for culprit in result.findings.culprits]
+            result.injections.resets = tuple(resets)
             result.injections.run(daemon.runs, question.suspected, question.hinted, self._on_progress)
 
     def _needs_hypotheses(self, daemon: Corosync) -> bool:
@@ -317,14 +324,16 @@ class _Investigator:
         observed = daemon.runs.observed or Symptom()
         if daemon.runs.replica.application.stand_ins:
             return False
-        return observed.is_stalled or (observed.has_cluster_fault and not observed.is_past)
+        has_current_fault = observed.has_cluster_fault and not observed.is_past
+        return observed.is_stalled or has_current_fault
 
 
 def _nodes_reaching_server(trials: Trials) -> set[str]:
     """Return the nodes whose probes reach the quorum server in the recorded state."""
     paths = trials.application.paths
     lost = trials.lost((), paths)
-    return {path.sender for path in paths if path.link == QUORUM_DEVICE_LINK and path not in lost}
+    server_paths = [path for path in paths if path.link == QUORUM_DEVICE_LINK]
+    return {path.sender for path in server_paths if path not in lost}
 
 
 def _may_have_wrong_cabling(result: Investigation) -> bool:

@@ -12,6 +12,8 @@ from multicast_harness._internal.workflows.scenario_data import BlockList, OneLi
 
 Section = dict[str, Any]
 _FLUSH = command("nft", "flush", "ruleset")
+_NETWORK, _FIREWALL, _FILES = "", "-firewall", "-files"
+"""The parts of a host's state. The name of a state is that of its host, followed by the part."""
 
 
 class LinuxStates:
@@ -70,7 +72,7 @@ class LinuxStates:
         """Yield the steps that load the parts of a host's state that differ, and run some commands."""
         old_states = self._store_states(name, before, label)
         new_states = self._store_states(name, after, label)
-        changed = [new_states[part] for part in new_states if new_states[part] != old_states[part]]
+        changed = [state for part, state in new_states.items() if state != old_states[part]]
         step: Section = {}
         if changed:
             step["state"] = changed
@@ -78,7 +80,7 @@ class LinuxStates:
             step["commands"] = format_commands(commands)
         if step:
             yield {"linux": {"node": name, **step}}
-        if old_states.get("-files") != new_states.get("-files"):  # Corosync reads its files when it starts.
+        if old_states.get(_FILES) != new_states.get(_FILES):  # Corosync reads its files when it starts.
             yield {"restart_corosync": name}
 
     def _store_states(self, name: str, changes: Sequence[HostChange], label: str) -> dict[str, str]:
@@ -116,22 +118,26 @@ def _parts(host: HostState) -> dict[str, Section]:
     network: list[LinuxCommand] = []
     firewall: list[LinuxCommand] = []
     for step, restoring in zip(host.steps, host.commands, strict=True):
-        if step.document and restoring.argv[0] != "ipset":
+        loads_rules = bool(step.document) and restoring.argv[0] != "ipset"
+        if loads_rules:
             firewall.append(restoring)
         else:
             network.append(restoring)
     if any(loader.argv[0] == "nft" for loader in firewall):
         firewall.insert(0, _FLUSH)
-    parts: dict[str, Section] = {"": {"commands": format_commands(network)}}
+    parts: dict[str, Section] = {_NETWORK: {"commands": format_commands(network)}}
     if firewall:
-        parts["-firewall"] = {"commands": format_commands(firewall)}
+        parts[_FIREWALL] = {"commands": format_commands(firewall)}
     if host.files:
-        parts["-files"] = {"files": {path: _tidy(text) for path, text in host.files.items()}}
+        files = {path: _tidy(text) for path, text in host.files.items()}
+        parts[_FILES] = {"files": files}
     return parts
 
 
 def _hosts(changes: Sequence[HostChange]) -> Iterable[str]:
-    return dict.fromkeys(name for name, change in changes if change.on_switch is None)
+    """Return the name of each host that some changes affect once. Switches are left out."""
+    names = [name for name, change in changes if change.on_switch is None]
+    return dict.fromkeys(names)
 
 
 def _commands(name: str, changes: Sequence[HostChange]) -> list[LinuxCommand]:

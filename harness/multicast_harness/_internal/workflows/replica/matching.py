@@ -20,9 +20,12 @@ def affected_hosts(observed: Symptom) -> list[str]:
     """Return the observed nodes, starting with those that are stopped, most isolated or lack most links."""
 
     def health(node: str) -> tuple[int, int]:
-        return observed.views[node].count or 0, -len(observed.links.get(node, ()))
+        member_count = observed.views[node].count or 0
+        down_links = observed.links.get(node, ())
+        return member_count, -len(down_links)
 
-    return [*observed.stopped, *sorted(observed.views, key=health)]
+    least_healthy_first = sorted(observed.views, key=health)
+    return [*observed.stopped, *least_healthy_first]
 
 
 def in_replica(observed: Symptom, application: Application) -> Symptom:
@@ -104,7 +107,8 @@ def _reduced_view(view: View, members: frozenset[str] | None, application: Appli
         count = view.count
     else:  # The unnamed members may not be part of the replica.
         count = None
-    is_quorate = view.is_quorate if has_all_nodes and not lacks_device else None
+    has_all_votes = has_all_nodes and not lacks_device
+    is_quorate = view.is_quorate if has_all_votes else None
     return replace(view, members=members, count=count, is_quorate=is_quorate)
 
 
@@ -116,20 +120,24 @@ def cut_off_nodes(observed: Symptom) -> tuple[str, ...]:
         lost_peers_by_link = Counter(down.link for down in down_links)
         if peer_count in lost_peers_by_link.values():
             nodes.add(node)
-    return tuple(sorted(nodes)) if len(nodes) < observed.size else ()
+    if len(nodes) >= observed.size:
+        return ()
+    return tuple(sorted(nodes))
 
 
 def working_paths(observed: Symptom, paths: Iterable[Path]) -> Iterator[Path]:
     """Yield the paths that work according to the evidence, although it shows the failure of others."""
-    if observed.is_past or not (observed.has_cluster_fault or observed.lacks_device):
+    has_fault = observed.has_cluster_fault or observed.lacks_device
+    if observed.is_past or not has_fault:
         return
-    reporting = set(observed.links)
-    down = _down_links(observed.links, reporting)
-    if not down and not observed.lacks_device:
+    reporting_nodes = set(observed.links)
+    down_links = _down_links(observed.links, reporting_nodes)
+    if not down_links and not observed.lacks_device:
         return  # The states of the links do not show the fault, so they do not clear any path either.
     for path in paths:
-        ends = _ends(path)
-        if ends <= reporting and (path.link, ends) not in down:
+        both_ends_report = _ends(path).issubset(reporting_nodes)
+        is_down = (path.link, _ends(path)) in down_links
+        if both_ends_report and not is_down:
             yield path
 
 
@@ -146,23 +154,30 @@ def can_explain(
     therefore need not be equal to those of the replica, as long as its ``lost`` paths can produce them.
     """
     hosts = set(application.daemon_hosts)
-    has_same_split = _apart(observed, hosts) == _apart(symptom, hosts)
+    observed_split = _apart(observed, hosts)
+    replica_split = _apart(symptom, hosts)
+    has_same_split = observed_split == replica_split
     if symptom.stopped:
-        is_same_node = not set(symptom.stopped).isdisjoint(observed.stopped)
-        return is_same_node or has_same_split
+        is_same_node_stopped = any(node in observed.stopped for node in symptom.stopped)
+        return is_same_node_stopped or has_same_split
     if _stand_in_works_better(observed, symptom, application, lost):
         return False
-    reporting = hosts.intersection(observed.links).difference(observed.stopped)
-    observed_down = _down_links(observed.links, reporting)
+
+    running_hosts = hosts.difference(observed.stopped)
+    reporting_hosts = running_hosts.intersection(observed.links)
+    observed_down = _down_links(observed.links, reporting_hosts)
     if not observed_down:
         return has_same_split or _can_explain_memberships(observed, symptom, application, lost)
+
     # One cause, such as a duplicate MAC address, can affect different links from run to run.
-    possibly_down = _down_links(symptom.links, reporting)
-    possibly_down |= {(path.link, _ends(path)) for path in lost}
-    unexplained_pairs = {pair for _, pair in observed_down - possibly_down}
-    if _apart(observed, hosts):
+    possibly_down = _down_links(symptom.links, reporting_hosts)
+    for path in lost:
+        possibly_down.add((path.link, _ends(path)))
+    unexplained_links = observed_down - possibly_down
+    unexplained_pairs = {pair for _, pair in unexplained_links}
+    if observed_split:
         # A host that passes only some packets splits the cluster, and its links go up and down.
-        unexplained_pairs -= _apart(symptom, hosts)
+        unexplained_pairs -= replica_split
     return not unexplained_pairs
 
 
@@ -182,12 +197,10 @@ def _can_explain_memberships(
     broken_pairs = {_ends(path) for path in lost if path.sender != path.receiver}
     if not broken_pairs:  # The probes show no loss, so only the replica's memberships show which pairs fail.
         broken_pairs = _apart(symptom, hosts)
-    # Only the path of the token has the same port at both ends.
-    token_paths = [path for path in application.paths if path.source_port == path.port]
-    working_directions = {(path.sender, path.receiver) for path in token_paths if path not in lost}
+    working_directions = _working_token_directions(application, lost)
     for group in groups:
         # Loss in one direction can also keep the other nodes apart, so a group needs only one lost peer.
-        has_lost_peer = any(len(pair & group) == 1 for pair in broken_pairs)
+        has_lost_peer = any(_crosses_border(pair, group) for pair in broken_pairs)
         if broken_pairs and not has_lost_peer:
             return False
         is_agreed = all(_agrees(observed, host, group) for host in group)
@@ -196,10 +209,29 @@ def _can_explain_memberships(
     return True
 
 
+def _working_token_directions(application: Application, lost: Collection[Path]) -> set[tuple[str, str]]:
+    """Return each sender and receiver between which the token arrives on at least one link."""
+    directions = set()
+    for path in application.paths:
+        # Only the path of the token has the same port at both ends.
+        carries_token = path.source_port == path.port
+        if carries_token and path not in lost:
+            directions.add((path.sender, path.receiver))
+    return directions
+
+
+def _crosses_border(ends: frozenset[str], group: frozenset[str]) -> bool:
+    """Return whether one of two hosts is in a group, and the other is not."""
+    return not ends.isdisjoint(group) and not ends.issubset(group)
+
+
 def _observed_groups(observed: Symptom, hosts: set[str]) -> set[frozenset[str]]:
     """Return the reported memberships. The hosts that the evidence omits are assumed to form one more."""
     groups = {view.members for view in observed.views.values() if view.members}
-    unmentioned = hosts.difference(observed.views, observed.stopped, *groups)
+    mentioned = {*observed.views, *observed.stopped}
+    for group in groups:
+        mentioned.update(group)
+    unmentioned = hosts - mentioned
     if unmentioned:
         groups.add(frozenset(unmentioned))
     return groups
@@ -213,15 +245,19 @@ def has_unexplained_quorum(observed: Symptom, symptom: Symptom, application: App
     config = application.cluster
     assert config is not None
     options = config.quorum
-    if config.two_node or options.wait_for_all or options.last_man_standing or options.allow_downscale:
+    depends_on_history = (
+        config.two_node or options.wait_for_all or options.last_man_standing or options.allow_downscale
+    )
+    if depends_on_history:
         return False
     for node, view in observed.views.items():
         replica_view = symptom.views.get(node)
         may_have_device_vote = options.device is not None and observed.has_server.get(node, True)
         if replica_view is None or view.count is None or may_have_device_vote:
             continue
-        has_same_members = replace(view, is_quorate=None).fits(replica_view)
-        if has_same_members and not view.fits(replica_view):
+        without_quorum = replace(view, is_quorate=None)
+        differs_only_in_quorum = without_quorum.fits(replica_view) and not view.fits(replica_view)
+        if differs_only_in_quorum:
             return True
     return False
 
@@ -235,12 +271,16 @@ def _stand_in_works_better(
     """
     if not lost:
         return False
-    apart = _apart(observed, set(application.daemon_hosts))
+    separated_pairs = _apart(observed, set(application.daemon_hosts))
     between_nodes = [path for path in application.paths if path.receiver in application.daemon_hosts]
-    for name in application.stand_ins.values():
-        ring = symptom.views.get(name, View()).members or frozenset()
-        has_left = any(name in pair and pair <= ring for pair in apart)
-        if has_left and _is_closed_ring(ring, between_nodes, lost):
+    for stand_in in application.stand_ins.values():
+        view = symptom.views.get(stand_in)
+        if view is None or not view.members:
+            continue
+        ring = view.members
+        pairs_of_real_node = [pair for pair in separated_pairs if stand_in in pair]
+        real_node_has_left = any(pair.issubset(ring) for pair in pairs_of_real_node)
+        if real_node_has_left and _is_closed_ring(ring, between_nodes, lost):
             return True
     return False
 
@@ -248,9 +288,9 @@ def _stand_in_works_better(
 def _is_closed_ring(ring: frozenset[str], paths: Iterable[Path], lost: Collection[Path]) -> bool:
     """Return whether all paths inside a ring work, and all paths between it and other nodes are lost."""
     for path in paths:
-        is_inside = _ends(path) <= ring
-        crosses_border = not is_inside and not ring.isdisjoint(_ends(path))
-        if (is_inside and path in lost) or (crosses_border and path not in lost):
+        if _ends(path).issubset(ring) and path in lost:
+            return False
+        if _crosses_border(_ends(path), ring) and path not in lost:
             return False
     return True
 
@@ -259,9 +299,14 @@ def _apart(symptom: Symptom, hosts: set[str]) -> _Pairs:
     """Return the pairs of hosts that are not in one membership."""
     pairs = set()
     for host, view in symptom.views.items():
-        if view.members or view.count == 1:
-            members = view.members or {host}  # A node that is alone need not name itself.
-            pairs |= {frozenset({host, peer}) for peer in hosts - members}
+        if view.members:
+            members = view.members
+        elif view.count == 1:  # A node that is alone need not name itself.
+            members = frozenset({host})
+        else:
+            continue
+        for outsider in hosts - members:
+            pairs.add(frozenset({host, outsider}))
     return pairs
 
 
@@ -283,7 +328,10 @@ def _can_form_ring(group: frozenset[str], working: set[tuple[str, str]]) -> bool
     """Return whether every member of a group can receive the token from another member, and send it on."""
     if len(group) == 1:
         return True
-    inside = working.intersection(permutations(group, 2))
-    senders = {sender for sender, _ in inside}
-    receivers = {receiver for _, receiver in inside}
+    senders = set()
+    receivers = set()
+    for sender, receiver in permutations(group, 2):
+        if (sender, receiver) in working:
+            senders.add(sender)
+            receivers.add(receiver)
     return senders == group and receivers == group

@@ -64,7 +64,10 @@ class ReplicaNetwork:
     def section(self, queriers: Mapping[int, Address]) -> _Section:
         """Return the network without the hosts' state. The stand-ins in ``queriers`` snoop and query."""
         section = deepcopy(self._section)
-        section["nodes"] = {name: {"nics": deepcopy(nics)} for name, nics in self._nics.items() if nics}
+        section["nodes"] = {}
+        for name, nics in self._nics.items():
+            if nics:
+                section["nodes"][name] = {"nics": deepcopy(nics)}
         for segment, address in queriers.items():
             switch = section["switches"][_stand_in_name(segment)]
             switch |= {"snooping": True, "membership_interval": f"{STAND_IN_MEMBERSHIP_S}s"}
@@ -89,18 +92,21 @@ class ReplicaNetwork:
 
     def ports_without(self, paths: Sequence[Path]) -> set[End]:
         """Return the switch ports of the nodes that none of some paths uses."""
-        endpoints = set()
+        used_endpoints = set()
         for path in paths:
-            endpoints |= {(path.sender, path.link), (path.receiver, path.link)}
-        used: set[End] = set()
-        others: set[End] = set()
+            used_endpoints.add((path.sender, path.link))
+            used_endpoints.add((path.receiver, path.link))
+        all_ports: set[End] = set()
+        used_ports: set[End] = set()
         for endpoint, adapters in self.segments.link_ports.items():
-            switch_ports = set(filter(None, map(self.real_port, adapters)))
-            if endpoint in endpoints:
-                used |= switch_ports
-            else:
-                others |= switch_ports
-        return others - used
+            for adapter in adapters:
+                switch_port = self.real_port(adapter)
+                if switch_port is None:
+                    continue
+                all_ports.add(switch_port)
+                if endpoint in used_endpoints:
+                    used_ports.add(switch_port)
+        return all_ports - used_ports
 
     def attachment_point(self, link: int) -> _Section:
         """Return the settings of an interface that connects a further host to a link."""
@@ -108,11 +114,14 @@ class ReplicaNetwork:
             return {"on": _stand_in_name(self.segments.of_link[link])}
         cabling = self.imported.cabling
         # The further host uses the same switch as the first node on the link.
-        first_endpoint = next(endpoint for endpoint in cabling.endpoints if endpoint.link == link)
-        switch = cabling.layout.cables[first_endpoint.cards[0]].switch
+        link_endpoints = [endpoint for endpoint in cabling.endpoints if endpoint.link == link]
+        first_card = link_endpoints[0].cards[0]
+        switch = cabling.layout.cables[first_card].switch
         vlan = str(cabling.vlans[link])
         switch_vlans = [str(vlan_id) for vlan_id in self._section["switches"][switch]["vlans"]]
-        return {"on": f"{switch}.{vlan}" if vlan in switch_vlans else switch}
+        if vlan in switch_vlans:
+            return {"on": f"{switch}.{vlan}"}
+        return {"on": switch}
 
     def has_adapter(self, port: Port) -> bool:
         """Return whether the network connects an adapter."""
@@ -121,7 +130,10 @@ class ReplicaNetwork:
 
     def is_shut_down(self, port: Port) -> bool:
         """Return whether the configuration of a switch explains why an adapter has no carrier."""
-        return self.imported is not None and self.imported.settings(Card(*port)).get("state") == "down"
+        if self.imported is None:
+            return False
+        settings = self.imported.settings(Card(*port))
+        return settings.get("state") == "down"
 
     def querier_addresses(self) -> dict[int, Address]:
         """Choose a querier address for each stand-in switch that carries multicast, unless that is tagged."""
@@ -222,10 +234,12 @@ class ReplicaNetwork:
         return {"address": f"{address}/24"}
 
     def _addresses(self) -> Iterator[tuple[str, int, Address]]:
+        """Yield the host, the link and the address of each node on each link, and of the quorum server."""
         for name, link_addresses in self._application.addresses.items():
             for link, address in link_addresses.items():
                 yield name, link, address
-        if (server := self._application.quorum_server) is not None:
+        server = self._application.quorum_server
+        if server is not None:
             yield server.name, QUORUM_DEVICE_LINK, server.address
 
     def _link_stand_ins(self) -> None:
@@ -242,8 +256,8 @@ def _querier_beside(interface: RecordedInterface, ip: Address, used: set[Address
     """Return a free address for a querier in the subnet of an address, or None if the subnet is full."""
     if ip.version == 6:  # MLD queries have a link-local source.
         return _MLD_QUERIER
-    subnet = next(address.network for address in interface.addresses if address.ip == ip)
-    for candidate in subnet.hosts():
+    subnets = [address.network for address in interface.addresses if address.ip == ip]
+    for candidate in subnets[0].hosts():
         if candidate not in used:
             return candidate
     return None

@@ -14,12 +14,13 @@ from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6, IGMP
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.firewall import RuleLine, reaching_hooks
-from multicast_harness._internal.workflows.replica.application import Application
+from multicast_harness._internal.workflows.replica.application import Application, addresses_on_link
 from multicast_harness._internal.workflows.replica.interface_stacks import owners_of, stack_of
 from multicast_harness._internal.workflows.replica.kernel_state.model import (
     HostState,
     RecordedInterface,
     Suspect,
+    rules_in_same_table,
 )
 
 
@@ -86,7 +87,8 @@ class HostTraffic:
             for owner in owners:
                 used |= {layer.name: layer for layer in stack_of(self._host, owner.name)}
         # The packets of a tunnel or a veth pair leave through interfaces that are not in its stack.
-        if not used or any(interface.kind in {"vxlan", "veth"} for interface in used.values()):
+        leaves_stack = any(interface.kind in {"vxlan", "veth"} for interface in used.values())
+        if not used or leaves_stack:
             return everything
         return used
 
@@ -95,8 +97,9 @@ class HostTraffic:
         subnets: list[IPv4Network | IPv6Network] = []
         for interface in interfaces:
             subnets += [address.network for address in interface.addresses]
-        for link_addresses in self._application.addresses.values():
-            if link in link_addresses and not any(link_addresses[link] in subnet for subnet in subnets):
+        for node_address in addresses_on_link(self._application.addresses, link).values():
+            is_local = any(node_address in subnet for subnet in subnets)
+            if not is_local:
                 return False
         return True
 
@@ -116,20 +119,26 @@ class HostTraffic:
         """Return whether a packet of the application may arrive at a rule of a listing, and match it."""
         if not self._may_match(rule):
             return False
-        if file not in self._matching:
-            self._matching[file] = list(filter(self._may_match, self._host.listings[file]))
-        matching = self._matching[file]
+        matching = self._matching_rules(file)
         hooks = reaching_hooks(rule, matching)
         # The host forwards its own traffic only if that passes through a veth pair.
-        if all(interface.kind != "veth" for interface in self._interfaces.values()):
+        uses_veth = any(interface.kind == "veth" for interface in self._interfaces.values())
+        if not uses_veth:
             hooks.discard("forward")
         if hooks:
             return True
         # A named verdict map can lead to any chain of its table.
-        table = [other for other in matching if (other.family, other.table) == (rule.family, rule.table)]
-        return any(map(_uses_verdict_map, table))
+        return any(_uses_verdict_map(line) for line in rules_in_same_table(rule, matching))
+
+    def _matching_rules(self, file: str) -> list[RuleLine]:
+        """Return the lines of a listing that a packet of the application may match. The result is cached."""
+        if file not in self._matching:
+            listing = self._host.listings[file]
+            self._matching[file] = [line for line in listing if self._may_match(line)]
+        return self._matching[file]
 
     def _may_match(self, rule: RuleLine) -> bool:
+        """Return whether the conditions of a rule allow one of the packets that the application needs."""
         if not self._packets:
             return True  # The daemon's addresses are unknown.
         for packet in self._packets:
@@ -172,5 +181,8 @@ class HostTraffic:
 
 
 def _uses_verdict_map(rule: RuleLine) -> bool:
-    actions = [part.unknown_action for part in rule.parsed]
-    return any(action is not None and action.name.startswith("vmap") for action in actions)
+    for part in rule.parsed:
+        action = part.unknown_action
+        if action is not None and action.name.startswith("vmap"):
+            return True
+    return False

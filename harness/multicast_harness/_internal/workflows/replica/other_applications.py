@@ -74,7 +74,8 @@ def _shared_routers(members: Sequence[_VrrpMember]) -> dict[str, list[_VrrpMembe
     """Return the members of each virtual router that has several, by the router's first virtual address."""
     by_router: dict[str, list[_VrrpMember]] = {}
     for member in members:
-        by_router.setdefault(min(member.instance.addresses), []).append(member)
+        first_address = min(member.instance.addresses)
+        by_router.setdefault(first_address, []).append(member)
     return {router: group for router, group in by_router.items() if len(group) > 1}
 
 
@@ -96,11 +97,18 @@ def _longest_interval_s(members: Sequence[_VrrpMember]) -> float:
 
 def _vrrp_members(hosts: Sequence[HostState], instances: Sequence[VrrpInUse]) -> Iterator[_VrrpMember]:
     """Yield the instances that have a virtual address, and that a restored keepalived.conf defines."""
-    by_id = {(instance.where, instance.vrid): instance for instance in instances if instance.addresses}
+    by_host_and_id = {}
+    for candidate in instances:
+        if candidate.addresses:
+            by_host_and_id[candidate.where, candidate.vrid] = candidate
     for host in hosts:
-        for name, body in _INSTANCE.findall(host.documents.get(_KEEPALIVED_CONF, "")):
-            router_id = _ROUTER_ID.search(body)
-            instance = by_id.get((host.name, int(router_id[1]))) if router_id else None
+        keepalived_conf = host.documents.get(_KEEPALIVED_CONF, "")
+        for name, body in _INSTANCE.findall(keepalived_conf):
+            id_match = _ROUTER_ID.search(body)
+            if id_match is None:
+                continue
+            router_id = int(id_match[1])
+            instance = by_host_and_id.get((host.name, router_id))
             if instance is not None:
                 intervals_s = [float(interval) for interval in _INTERVAL.findall(body)]
                 yield _VrrpMember(host, name, instance, intervals_s)
@@ -128,7 +136,7 @@ def _advertisement_paths(
 
 def _vrrp_source(host: HostState, instance: VrrpInUse, virtual: set[str]) -> Address | None:
     """Return the IPv4 source address of an instance's advertisements, or None if it has none."""
-    with suppress(ValueError):
+    with suppress(ValueError):  # A configured source address takes precedence.
         return ip_address(instance.source)
     for interface in host.interfaces:
         if interface.name != instance.interface:
@@ -186,8 +194,8 @@ def _flow_addresses(hosts: Sequence[HostState], flow: Flow) -> dict[str, Address
 
     def preference(entry: tuple[str, IPv4Interface | IPv6Interface]) -> tuple[bool, int]:
         interface, address = entry
-        neighbours = sum(ip in address.network for ip in all_ips)
-        return interface == flow.interface, neighbours
+        ips_in_subnet = [ip for ip in all_ips if ip in address.network]
+        return interface == flow.interface, len(ips_in_subnet)
 
     chosen: dict[str, Address] = {}
     for name, entries in candidates.items():

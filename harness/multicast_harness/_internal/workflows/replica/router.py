@@ -129,7 +129,9 @@ def _share_subnet(hosts: Mapping[str, HostState], members: Mapping[str, Address]
     """Return whether the subnet of one member contains all members. The others can have a wrong prefix."""
     for name, ip in members.items():
         for address in hosts[name].addresses:
-            if address.ip == ip and all(member in address.network for member in members.values()):
+            if address.ip != ip:
+                continue
+            if all(member in address.network for member in members.values()):
                 return True
     return False
 
@@ -142,12 +144,16 @@ def _connect_server(
     if not owners:
         return
     owner = owners[0]
-    segment = max(*builder.segments.of_port.values(), *builder.segments.of_link.values()) + 1
-    builder.ports |= {(server.name, name): segment for name in adapters_below(server, owner.name)}
+    used_segments = [*builder.segments.of_port.values(), *builder.segments.of_link.values()]
+    new_segment = max(used_segments) + 1
+    for adapter in adapters_below(server, owner.name):
+        builder.ports[server.name, adapter] = new_segment
     for node in nodes:
         for interface in node.interfaces:
-            if any(address in assigned.network for assigned in interface.addresses):
+            shares_subnet = any(address in assigned.network for assigned in interface.addresses)
+            if shares_subnet:
                 builder.bridge((node, interface), (server, owner))
                 return
+    # No node is in the server's subnet, so the traffic needs the gateways of both sides.
     for host in (*nodes, server):
         builder.add_gateways(host, list(host.interfaces))

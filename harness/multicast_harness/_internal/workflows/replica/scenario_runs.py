@@ -61,7 +61,9 @@ class ScenarioRuns:
             self._budget.check()
         if outcome.is_stalled or outcome.is_timed_out:
             raise StalledError("virtual time stopped in the replica, because the lab was never idle")
-        if outcome.error is not None or outcome.folder is None:
-            raise outcome.error or LabError("a run of the replica left no records")
+        if outcome.error is not None:
+            raise outcome.error
+        if outcome.folder is None:
+            raise LabError("a run of the replica left no records")
         records = read(outcome.folder)
         return History(records, outcome.plan), records

@@ -28,12 +28,12 @@ def smallest_set(
 
 def without_redundant(items: Sequence[_Item], heals: Callable[[Sequence[_Item]], bool]) -> list[_Item]:
     """Remove each item that a healing set does not need, starting with the last item."""
-    kept = list(items)
+    needed = list(items)
     for item in reversed(items):
-        others = [other for other in kept if other is not item]
-        if others and heals(others):
-            kept = others
-    return kept
+        without_item = [other for other in needed if other is not item]
+        if without_item and heals(without_item):
+            needed = without_item
+    return needed
 
 
 def _starting_sets(
@@ -59,15 +59,24 @@ def _bisect(items: Sequence[_Item], heals: Callable[[Sequence[_Item]], bool]) ->
     """Reduce a healing set. The last item of the shortest healing prefix is needed, and no later item is."""
     needed: list[_Item] = []
     while items:
-        failing, healing = 0, len(items)
-        while healing - failing > 1:
-            middle = (failing + healing) // 2
-            if heals([*items[:middle], *needed]):
-                healing = middle
-            else:
-                failing = middle
-        needed.insert(0, items[healing - 1])
-        items = items[: healing - 1]
+        length = _shortest_healing_prefix(items, needed, heals)
+        needed.insert(0, items[length - 1])
+        items = items[: length - 1]
         if items and heals(needed):
             break
     return needed
+
+
+def _shortest_healing_prefix(
+    items: Sequence[_Item], needed: Sequence[_Item], heals: Callable[[Sequence[_Item]], bool]
+) -> int:
+    """Find by binary search how many of the first items must be added to the ``needed`` ones to heal."""
+    failing_length = 0
+    healing_length = len(items)
+    while healing_length - failing_length > 1:
+        middle = (failing_length + healing_length) // 2
+        if heals([*items[:middle], *needed]):
+            healing_length = middle
+        else:
+            failing_length = middle
+    return healing_length

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from operator import itemgetter
+from typing import NamedTuple
 
 from networkx.utils import UnionFind
 
 from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.workflows.replica.application import link_numbers
 from multicast_harness._internal.workflows.replica.interface_stacks import (
     adapters_below,
     adapters_of,
@@ -39,6 +40,14 @@ class Segments:
     looping: tuple[Port, ...]
 
 
+class _Candidate(NamedTuple):
+    """An adapter below a link's address. ``adapter_count`` counts all adapters below that address."""
+
+    port: Port
+    link: int
+    adapter_count: int
+
+
 def find_segments(hosts: Sequence[HostState], addresses: _Addresses) -> Segments:
     """Return one segment for each link of the application, and one for each other subnet."""
     # Each set holds the adapters, link numbers and subnets that are on one segment.
@@ -59,8 +68,7 @@ def find_segments(hosts: Sequence[HostState], addresses: _Addresses) -> Segments
         """Return the number of a member's segment. A new segment gets the next free number."""
         return numbers.setdefault(joined[member], len(numbers) + 1)
 
-    links = sorted(set().union(*addresses.values()))
-    of_link = {link: number_of(link) for link in links}
+    of_link = {link: number_of(link) for link in link_numbers(addresses)}
     of_port = {}
     for host in hosts:
         for name, interface in adapters_of(host).items():
@@ -98,19 +106,19 @@ def _place_links(hosts: Sequence[HostState], addresses: _Addresses) -> list[tupl
     A fault can put a further adapter below an address. An adapter that has another link's address itself, or
     that is nearer to it, therefore stays with that link.
     """
-    # For each adapter below an address: the number of adapters below that address, the adapter and the link.
-    candidates: list[tuple[int, Port, int]] = []
+    candidates = []
     for host in hosts:
         for link, address in addresses.get(host.name, {}).items():
             ports = _ports_below_address(host, address)
-            candidates += [(len(ports), port, link) for port in ports]
-    candidates.sort(key=itemgetter(0))
-    fewest: dict[Port, int] = {}
+            candidates += [_Candidate(port, link, adapter_count=len(ports)) for port in ports]
+    # An adapter is nearest to the address that has the fewest adapters below it.
+    candidates.sort(key=lambda candidate: candidate.adapter_count)
+    lowest_counts: dict[Port, int] = {}
     placed = []
-    for count, port, link in candidates:
-        fewest.setdefault(port, count)
-        if count == fewest[port]:
-            placed.append((port, link))
+    for candidate in candidates:
+        lowest_count = lowest_counts.setdefault(candidate.port, candidate.adapter_count)
+        if candidate.adapter_count == lowest_count:
+            placed.append((candidate.port, candidate.link))
     return placed
 
 
@@ -134,19 +142,29 @@ def _join_other_adapters(
     assumed = []
     for host in hosts:
         free = [name for name in adapters_of(host) if (host.name, name) not in placed_ports]
-        connected_links = {link for (owner, _), link in placed if owner == host.name}
-        missing_links = [link for link in addresses.get(host.name, {}) if link not in connected_links]
+        missing_links = _links_without_adapter(host.name, addresses, placed)
         addressed = _join_by_subnet(host, free, joined)
         for name in free:
             link = link_by_adapter_name.get(name)
             if link is None or link in missing_links:
                 continue
-            if name not in addressed and host.name in addresses:
+            is_node = host.name in addresses
+            if is_node and name not in addressed:
                 # The adapter may be a member that has dropped out of the link's bond.
                 joined.union((host.name, name), link)
         for name, missing_link in _guess_adapters(missing_links, free, addressed, link_by_adapter_name):
             assumed.append(((host.name, name), missing_link))
     return assumed
+
+
+def _links_without_adapter(host: str, addresses: _Addresses, placed: Sequence[tuple[Port, int]]) -> list[int]:
+    """Return the links on which a host must have an address, but has none of the ``placed`` adapters."""
+    connected_links = set()
+    for (owner, _), link in placed:
+        if owner == host:
+            connected_links.add(link)
+    expected_links = addresses.get(host, {})
+    return [link for link in expected_links if link not in connected_links]
 
 
 def _guess_adapters(
@@ -207,5 +225,10 @@ def _untagged_adapters(host: HostState, bridge_port: str, segments: Mapping[Port
     # Each VLAN is a separate broadcast domain, which the search for loops does not follow.
     if any(interface.kind == "vlan" for interface in stack_of(host, bridge_port)):
         return []
-    with_carrier = {(host.name, name) for name, adapter in adapters_of(host).items() if adapter.has_carrier}
-    return [port for port in _ports_below(host, bridge_port) if port in segments and port in with_carrier]
+    adapters = adapters_of(host)
+    ports = []
+    for name in adapters_below(host, bridge_port):
+        port = (host.name, name)
+        if port in segments and adapters[name].has_carrier:
+            ports.append(port)
+    return ports

@@ -83,9 +83,12 @@ def _are_distinct(first: _End, second: _End) -> bool:
 
 
 def _all_pairs(subnets: Sequence[list[_End]]) -> list[tuple[_End, _End]]:
+    """Pair each address with every address of another host in its subnet."""
     pairs: list[tuple[_End, _End]] = []
     for ends in subnets:
-        pairs += (pair for pair in permutations(ends, 2) if _are_distinct(*pair))
+        for sender, receiver in permutations(ends, 2):
+            if _are_distinct(sender, receiver):
+                pairs.append((sender, receiver))
     return pairs
 
 
@@ -93,7 +96,8 @@ def _rings(subnets: Sequence[list[_End]]) -> Iterator[tuple[_End, _End]]:
     """Pair each address with the next address of another host in its subnet."""
     for ends in subnets:
         for index, end in enumerate(ends):
-            for following in ends[index:] + ends[:index]:
+            rotated = ends[index:] + ends[:index]
+            for following in rotated:
                 if _are_distinct(end, following):
                     yield end, following
                     break
@@ -129,12 +133,15 @@ def _address_in(destination: IPv4Network | IPv6Network) -> Address:
     """Return an address that stands for the destination of a route."""
     if destination.prefixlen == 0:
         return destination[_ELSEWHERE[destination.version]]
-    return destination[1] if destination.num_addresses > 1 else destination[0]
+    if destination.num_addresses == 1:
+        return destination.network_address
+    return destination.network_address + 1
 
 
 def side_effects(before: Observation, after: Observation) -> Iterator[str]:
     """Describe each path that is lost, and each route that is lost or uses another interface."""
-    for path in sorted(after.lost - before.lost, key=str):
+    newly_lost = after.lost - before.lost
+    for path in sorted(newly_lost, key=str):
         yield f"{path.sender} can no longer reach {path.destination} on {path.receiver}"
     for (host, address), interface in before.routes.items():
         if after.routes.get((host, address)) != interface:

@@ -88,7 +88,8 @@ class SiteReplica:
         state = self.hosts[name].edited(edits)
         if name in self.application.daemon_hosts:
             return state
-        rule_sets = {key: text for key, text in state.documents.items() if not key.startswith("/")}
+        files = state.files
+        rule_sets = {key: text for key, text in state.documents.items() if key not in files}
         return replace(state, documents=rule_sets)
 
     def network_section(self, changes: Sequence[HostChange] = ()) -> dict[str, Any]:
@@ -105,10 +106,13 @@ class SiteReplica:
 
     def bare_plan(self, changes: Sequence[HostChange] = ()) -> Plan:
         """Return the plan of ``network_section``. Raises ScenarioError."""
-        relevant = tuple((name, change) for name, change in changes if change.on_switch or change.connects)
-        key = relevant, bool(self.queriers)
+        network_changes = []
+        for name, change in changes:
+            if change.on_switch or change.connects:
+                network_changes.append((name, change))
+        key = tuple(network_changes), bool(self.queriers)
         if key not in self._plans:
-            self._plans[key] = plan_of_network(self.network_section(relevant))
+            self._plans[key] = plan_of_network(self.network_section(network_changes))
         return self._plans[key]
 
     @property
@@ -129,10 +133,10 @@ class SiteReplica:
             return False
         for name, adapter in self.network.imported.ports:
             host = self.hosts[name]
-            disabling = _commands_setting(host, _NO_SNOOPING)
+            disabling_commands = _commands_setting(host, _NO_SNOOPING)
             bridges = [interface.name for interface in host.interfaces if interface.kind == "bridge"]
             for bridge in bridges:
-                snoops = not any(bridge in argv for argv in disabling)
+                snoops = not any(bridge in argv for argv in disabling_commands)
                 if snoops and adapter in adapters_below(host, bridge):
                     return True
         return False
@@ -166,15 +170,24 @@ class SiteReplica:
             yield "a router without any filter connects the subnets, instead of the real gateways"
         for host, adapter in network.segments.looping:
             yield f"{adapter} of {host} is not connected, because its bridge would form a loop"
-        if application.daemon_hosts and len(application.daemon_hosts) < len(application.addresses):
+        yield from self._omitted_nodes()
+
+    def _omitted_nodes(self) -> Iterator[str]:
+        """Describe the nodes that do not run the daemon, and those that the replica lacks entirely."""
+        application = self.application
+        node_count = len(application.addresses)
+        if application.daemon_hosts and len(application.daemon_hosts) < node_count:
             names = ", ".join(application.daemon_hosts)
             yield f"all paths are probed, but {application.name} runs only on {names}"
-        size = len(application.cluster.nodes) if application.cluster is not None else 0
-        if size > len(application.addresses):
-            absent = size - len(application.addresses)
-            yield f"{absent} of the cluster's {size} nodes are missing from the replica"
+        if application.cluster is None:
+            return
+        cluster_size = len(application.cluster.nodes)
+        if cluster_size > node_count:
+            absent = cluster_size - node_count
+            yield f"{absent} of the cluster's {cluster_size} nodes are missing from the replica"
 
     def _switch_stand_ins(self) -> Iterator[str]:
+        """Describe the stand-in switches, and the assumption that they snoop."""
         network = self.network
         if self.queriers:
             yield "the real switches are assumed to snoop, with a querier; the replica is healthy otherwise"
@@ -182,7 +195,8 @@ class SiteReplica:
             yield "the hosts are connected to switches that forward every frame, instead of the real switches"
         if network.imported is None:
             return
-        for link in sorted(network.segments.of_link.keys() - network.imported_links):
+        links_on_stand_ins = network.segments.of_link.keys() - network.imported_links
+        for link in sorted(links_on_stand_ins):
             yield f"link {link} uses a switch that forwards every frame, because its real ports are unknown"
 
 
@@ -217,6 +231,7 @@ def _has_lacp_port_channel(site: Site) -> bool:
 def _build(
     site: Site, find_application: FindApplication, *, has_switches: bool, has_lacp: bool, has_device: bool
 ) -> SiteReplica:
+    """Like ``build_replica``, but the bonds run LACP only if the replica ``has_lacp``."""
     snapshots = Snapshots(site.inputs, has_lacp=has_lacp, has_device=has_device)
     application = find_application(snapshots.states)
     if application is None:
@@ -267,8 +282,11 @@ def _testable_suspects(
 
 def _cannot_connect(suspect: Suspect, network: ReplicaNetwork) -> bool:
     """Return whether a suspect is the carrier of an adapter whose port is shut down, or that has no port."""
-    ports = ((suspect.host, name) for name in suspect.reset.connects)
-    return any(not network.has_adapter(port) or network.is_shut_down(port) for port in ports)
+    for adapter in suspect.reset.connects:
+        port = (suspect.host, adapter)
+        if not network.has_adapter(port) or network.is_shut_down(port):
+            return True
+    return False
 
 
 def switch_timers_s(plan: Plan, *, of_queriers: bool) -> Iterator[float]:
@@ -277,9 +295,13 @@ def switch_timers_s(plan: Plan, *, of_queriers: bool) -> Iterator[float]:
         for config in switch.behaviour.values():
             if config.snooping:
                 yield config.membership_interval_s
-            if config.snooping and of_queriers:
-                yield from (config.router_port_interval_s, config.other_querier_interval_s)
-            if of_queriers and (querier := config.querier) is not None:
+            if not of_queriers:
+                continue
+            if config.snooping:
+                yield config.router_port_interval_s
+                yield config.other_querier_interval_s
+            querier = config.querier
+            if querier is not None:
                 yield querier.other_querier_present_interval_s
                 # A query interval that is too long shows only after the more frequent startup queries.
                 startup_s = querier.startup_query_interval_s * (querier.startup_query_count - 1)
@@ -296,10 +318,13 @@ def plan_of(scenario: dict[str, Any], variant: str = "", folder: Path | None = N
 
     A lab needs the scenario's file, which is written if a ``folder`` is given.
     """
-    file = (folder or Path()) / f"replica-{variant}.scenario.yaml"
+    file = Path(f"replica-{variant}.scenario.yaml")
     text = dump_scenario(scenario)
     if folder is not None:
+        file = folder / file
         folder.mkdir(exist_ok=True)
         write_atomically(file, text)
     loaded = load(file, text=text)
-    return build(loaded.variant(variant) if variant else loaded.variants[0])
+    if variant:
+        return build(loaded.variant(variant))
+    return build(loaded.variants[0])

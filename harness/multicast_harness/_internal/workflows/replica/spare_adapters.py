@@ -15,7 +15,10 @@ from multicast_harness._internal.workflows.replica.kernel_state.model import Hos
 
 
 def with_spare_adapters(host: HostState, addresses: Collection[Address]) -> HostState:
-    """Turn such adapters into unconnected veth pairs. Those below ``addresses`` remain adapters."""
+    """Turn the adapters that a scenario cannot list into unconnected veth pairs.
+
+    The adapters below ``addresses`` remain adapters.
+    """
     spare = _spare_adapters(host, addresses)
     if not spare:
         return host
@@ -25,10 +28,12 @@ def with_spare_adapters(host: HostState, addresses: Collection[Address]) -> Host
         create = command("ip", "link", "add", "name", name, "type", "veth", "peer", "name", peer)
         steps.append(RestoreStep(command=create))
         steps.append(RestoreStep(command=command("ip", "link", "set", "dev", peer, "up")))
-    interfaces = [
-        replace(interface, kind="veth") if interface.name in spare else interface
-        for interface in host.interfaces
-    ]
+    interfaces = []
+    for interface in host.interfaces:
+        if interface.name in spare:
+            interfaces.append(replace(interface, kind="veth"))
+        else:
+            interfaces.append(interface)
     reason = f"on {host.name}, these adapters are not connected to a switch: {', '.join(spare)}"
     assumption = AssumptionCode.REPLICA_STAND_IN.assumption(file="replica", reason=reason)
     return replace(
@@ -47,10 +52,18 @@ def _spare_adapters(host: HostState, addresses: Collection[Address]) -> list[str
         below = adapters_below(host, interface.name)
         if interface.addresses:
             addressed.update(below)
-        if interface.cable or any(address.ip in addresses for address in interface.addresses):
+        is_used_by_application = any(address.ip in addresses for address in interface.addresses)
+        if interface.cable or is_used_by_application:
             needed.update(below)
-    ranked = sorted(adapters_of(host), key=lambda name: (name not in needed, name not in addressed))
-    listable = [name for name in ranked if name in needed or re.fullmatch(NIC_NAME, name)]
+
+    def rank(name: str) -> int:
+        if name in needed:
+            return 0 if name in addressed else 1
+        return 2 if name in addressed else 3
+
+    most_important_first = sorted(adapters_of(host), key=rank)
     # Each address can need a further entry in the node's list of interfaces.
-    kept = listable[: MAX_NICS - len(addresses)]
-    return [name for name in ranked if name not in kept]
+    capacity = MAX_NICS - len(addresses)
+    listable = [name for name in most_important_first if name in needed or re.fullmatch(NIC_NAME, name)]
+    listed = listable[:capacity]
+    return [name for name in most_important_first if name not in listed]

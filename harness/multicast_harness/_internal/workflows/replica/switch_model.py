@@ -57,11 +57,14 @@ class SwitchModel:
     def real_port(self, card: Card) -> End | None:
         """Return the port of a card, or None if the port is unknown."""
         cable = self.cabling.layout.cables.get(card)
-        return (cable.switch, cable.port) if cable is not None and cable.port else None
+        if cable is None or not cable.port:
+            return None
+        return cable.switch, cable.port
 
     def settings(self, card: Card) -> dict[str, Any]:
         """Return the settings of a card's real port, together with those of its port-channel."""
-        if (end := self.real_port(card)) is None:
+        end = self.real_port(card)
+        if end is None:
             return {}
         switch, name = end
         ports = self.network["switches"][switch]["ports"]
@@ -71,7 +74,9 @@ class SwitchModel:
     def is_configured(self, end: End) -> bool:
         """Return whether a port or port-channel of the model exists on the real switch."""
         switch, port = end
-        return port in self.cabling.layout.switches[switch].ports or end in map(self.real_port, self.ports)
+        if port in self.cabling.layout.switches[switch].ports:
+            return True
+        return any(self.real_port(card) == end for card in self.ports)
 
 
 def model_switches(site: Site, cabling: ReplicaCabling) -> SwitchModel:
@@ -106,18 +111,22 @@ def _without_host_assumptions(draft: Draft, site: Site, cabling: ReplicaCabling)
     The replica restores the hosts itself, so a value that was removed from a modelled node does not matter.
     """
     switch_files = {switch.configuration.ledger.source for switch in cabling.layout.switches.values()}
-    host_files = {configuration.ledger.source for configuration in site.devices} - switch_files
+    device_files = {configuration.ledger.source for configuration in site.devices}
+    host_files = device_files - switch_files
     return tuple(entry for entry in draft.assumptions if entry.file not in host_files)
 
 
 def _draft(cabling: ReplicaCabling, network: SiteNetwork) -> Draft:
+    """Return the draft of the model. Its VLAN and its subnet are those of the application's first link."""
     switches = []
     for name, entry in network.switches.items():
         title = cabling.layout.switches[name].configuration.platform.title
         switches.append(DraftSwitch(name=name, title=title, settings=_with_tuples(entry)))
     links = []
     for link in network.links:
-        (near, near_port), (far, far_port) = map(_split, link)
+        near_end, far_end = link
+        near, near_port = _split(near_end)
+        far, far_port = _split(far_end)
         # The builder has already decided whether the links form a loop.
         links.append(
             DraftLink(between=(near, far), ports=(near_port, far_port), is_bundled=not network.has_loop)
@@ -151,6 +160,7 @@ def _nodes(cabling: ReplicaCabling, network: SiteNetwork) -> Iterator[DraftNode]
 
 
 def _interface(endpoint: Endpoint, network: SiteNetwork) -> DraftNode:
+    """Return the interface of the model that has the ports, the tag and the address of an endpoint."""
     ports = tuple(network.ports[card] for card in endpoint.cards)
     switch, port = _split(ports[0])
     interface = DraftNode(
@@ -170,13 +180,16 @@ def _interface(endpoint: Endpoint, network: SiteNetwork) -> DraftNode:
 
 
 def _assumptions(cabling: ReplicaCabling, network: SiteNetwork) -> Iterator[Assumption]:
+    """Yield the settings that the model ignores, and the ports and links that it has guessed."""
     layout = cabling.layout
-    in_use = dict.fromkeys(cable.switch for cable in layout.cables.values())
-    source = layout.switches[next(iter(in_use))].configuration.ledger.source
-    yield from ignored_settings(layout, network, dict.fromkeys(cabling.vlans.values()))
+    used_switches = [cable.switch for cable in layout.cables.values()]
+    source = layout.switches[used_switches[0]].configuration.ledger.source
+    distinct_vlans = dict.fromkeys(cabling.vlans.values())
+    yield from ignored_settings(layout, network, distinct_vlans)
     yield from network.assumptions
     yield from guessed_ports(layout.cables, source)
-    if len(in_use) > 1:
+    spans_several_switches = len(set(used_switches)) > 1
+    if spans_several_switches:
         yield from guessed_links(layout.links, source)
 
 

@@ -33,8 +33,10 @@ def switch_suspects(model: SwitchModel, application: Application) -> Iterator[Su
         *port_changes_for(model.variant, plan, vlans, tuple(sorted(ports))),
     )
     for candidate in sorted(candidates, key=lambda candidate: candidate.risk):
+        if candidate.risk is Risk.MUCH:
+            continue
         places = [place for place, _ in candidate.changes]
-        if candidate.risk is not Risk.MUCH and all(_is_real_setting(place, model) for place in places):
+        if all(_is_real_setting(place, model) for place in places):
             yield _suspect(candidate, model, places)
 
 
@@ -83,8 +85,9 @@ def _suspect(candidate: CandidateChange, model: SwitchModel, places: Sequence[Pl
     switch = model.network["switches"][name]
     value, location = _look_up(switch, path)
     port_names = switch.get("ports", {}).keys()
-    is_keyed_by_port = len(path) == 1 and isinstance(value, dict) and value.keys() <= port_names
-    if is_keyed_by_port:  # The switch has this setting for some of its ports.
+    is_switch_setting = len(path) == 1
+    is_keyed_by_port = isinstance(value, dict) and all(key in port_names for key in value)
+    if is_switch_setting and is_keyed_by_port:  # The switch has this setting for some of its ports.
         subjects = list(value)
         first_port = switch["ports"][subjects[0]]
         location = first_port.get("lines", {}).get("port", location)

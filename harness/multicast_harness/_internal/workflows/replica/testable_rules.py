@@ -60,9 +60,10 @@ def find_untestable_rule(replica: SiteReplica, name: str) -> str:
             # The replica sends the smallest and the largest packets, so it covers both sides of one limit.
             if line.family != "arp":  # ARP packets have a fixed size.
                 size_limits.update(_size_limits(rule))
-            if len(size_limits) > 1 or not _is_testable(
+            is_testable = _is_testable(
                 rule, line.family, has_other_frames=has_other_frames, uses_multicast=uses_multicast
-            ):
+            )
+            if len(size_limits) > 1 or not is_testable:
                 return f"{file}:{line.line}"
     return ""
 
@@ -76,7 +77,9 @@ def _is_testable(rule: FirewallRule, family: str, *, has_other_frames: bool, use
         return False
     # The diagnosis rules evaluate the queries in the IP tables, except for unknown actions.
     is_unevaluated = is_link_layer or rule.action is Action.UNKNOWN
-    return not (uses_multicast and is_unevaluated and _may_depend_on_querier(rule))
+    if uses_multicast and is_unevaluated:
+        return not _may_depend_on_querier(rule)
+    return True
 
 
 def assume_worst_cases(replica: SiteReplica) -> tuple[str, ...]:
@@ -105,16 +108,25 @@ def _list_worst_cases(replica: SiteReplica, host: HostState) -> Iterator[tuple[s
     uses_multicast = replica.application.uses_multicast
     documents = {step.file: step.document for step in host.steps if step.document}
     for file, line in _relevant_rules(replica, host):
-        is_repeatable = all(rule.action is Action.NOTHING or _is_repeatable(rule) for rule in line.parsed)
-        if is_repeatable or _is_unreached_rate_limit(line) or file not in documents:
+        if not _needs_worst_case(line) or file not in documents:
             continue
-        if not _is_restored_unchanged(line, host.documents[documents[file]]):
+        document = documents[file]
+        if not _is_restored_unchanged(line, host.documents[document]):
             continue
         if line.tool.startswith("ebtables"):  # The parser reads only a part of an ebtables rule.
             continue
         worst = worst_case(line)
-        if not (uses_multicast and _may_depend_on_querier(worst.parsed[0])):
-            yield file, documents[file], worst
+        if uses_multicast and _may_depend_on_querier(worst.parsed[0]):
+            continue
+        yield file, document, worst
+
+
+def _needs_worst_case(line: RuleLine) -> bool:
+    """Return whether a part of a rule acts and is not repeatable. An unreached rate limit does not count."""
+    acting_parts = [rule for rule in line.parsed if rule.action is not Action.NOTHING]
+    if all(_is_repeatable(rule) for rule in acting_parts):
+        return False
+    return not _is_unreached_rate_limit(line)
 
 
 def _is_restored_unchanged(line: RuleLine, document: str) -> bool:
@@ -163,8 +175,9 @@ def _is_wider_drop(candidate: RuleLine, original: RuleLine) -> bool:
     drop, rule = candidate.parsed[0], original.parsed[0]
     if drop.action is not Action.DROP or drop.problem or not _is_repeatable(drop):
         return False
-    allowed = (*rule.conditions, *rule.unknown_matches)
-    return all(match in allowed for match in (*drop.conditions, *drop.unknown_matches))
+    original_matches = (*rule.conditions, *rule.unknown_matches)
+    drop_matches = (*drop.conditions, *drop.unknown_matches)
+    return all(match in original_matches for match in drop_matches)
 
 
 def list_unreached_rate_limits(replica: SiteReplica) -> Iterator[str]:
@@ -179,33 +192,44 @@ def _is_unreached_rate_limit(line: RuleLine) -> bool:
     """Return whether a rule acts only above a rate, and its counter shows that the real load stays below."""
     if line.packets != 0:
         return False
-    matches: list[UnknownMatch] = []
     for rule in line.parsed:
-        matches += rule.unknown_matches
-    return any(match.kind is MatchKind.RATE and match.assumed is False for match in matches)
+        for match in rule.unknown_matches:
+            # The assumed result of a rate match is that for a packet below the limit.
+            matches_above_rate = match.kind is MatchKind.RATE and match.assumed is False
+            if matches_above_rate:
+                return True
+    return False
 
 
 def _relevant_rules(replica: SiteReplica, host: HostState) -> Iterator[tuple[str, RuleLine]]:
     """Yield the rules that the traffic may reach, in the tables that may drop or change it."""
     # The paths of a hypervisor's guests are not its own, so all of its rules count.
-    traffic = HostTraffic(host, replica.application) if host.name in replica.application.addresses else None
+    traffic = None
+    if host.name in replica.application.addresses:
+        traffic = HostTraffic(host, replica.application)
     for file, listing in host.listings.items():
         tables: dict[tuple[str, str], list[RuleLine]] = {}
         for line in listing:
-            if traffic is None or line.family == "arp" or traffic.may_reach(line, file):
+            is_reachable = traffic is None or line.family == "arp" or traffic.may_reach(line, file)
+            if is_reachable:
                 tables.setdefault((line.family, line.table), []).append(line)
-        for lines in tables.values():
-            if any(line.actions & _HARMFUL for line in lines):
-                for line in _without_logging_chains(lines):
+        for table_lines in tables.values():
+            may_do_harm = any(line.actions & _HARMFUL for line in table_lines)
+            if may_do_harm:
+                for line in _without_logging_chains(table_lines):
                     yield file, line
 
 
 def _without_logging_chains(lines: Sequence[RuleLine]) -> Iterator[RuleLine]:
     """Omit the chains that only log, and the jumps to them. Front ends such as ufw limit their rate."""
-    deciding = {line.place for line in lines if line.hook or not line.actions <= _PASSIVE}
+    deciding_chains = set()
     for line in lines:
-        is_idle_jump = line.actions == {Action.JUMP} and deciding.isdisjoint(line.targets)
-        if line.place in deciding and not is_idle_jump:
+        is_passive = line.actions.issubset(_PASSIVE)
+        if line.hook or not is_passive:
+            deciding_chains.add(line.place)
+    for line in lines:
+        jumps_to_logging = line.actions == {Action.JUMP} and deciding_chains.isdisjoint(line.targets)
+        if line.place in deciding_chains and not jumps_to_logging:
             yield line
 
 
@@ -215,13 +239,20 @@ def _is_repeatable(rule: FirewallRule) -> bool:
         effect = rule.unknown_action.effect if rule.unknown_action else Effect.DECIDES
         if effect in {Effect.DECIDES, Effect.RECORDS}:
             return False
+    if _tests_ephemeral_port(rule):  # The kernel chooses such a port at random.
+        return False
+    return all(_is_constant(match) for match in rule.unknown_matches)
+
+
+def _tests_ephemeral_port(rule: FirewallRule) -> bool:
+    """Return whether a rule compares the source port with a range that includes ephemeral ports."""
     for condition in simple_conditions(rule.conditions):
-        # The kernel chooses an ephemeral source port at random.
         is_source_port = condition.field in {Field.SOURCE_PORT, Field.SOURCE_PORT_BYTES}
-        ranges = condition.ranges if isinstance(condition, RangeCondition) else ()
-        if is_source_port and any(last >= _FIRST_EPHEMERAL_PORT for _, last in ranges):
-            return False
-    return all(map(_is_constant, rule.unknown_matches))
+        if not is_source_port or not isinstance(condition, RangeCondition):
+            continue
+        if any(last >= _FIRST_EPHEMERAL_PORT for _, last in condition.ranges):
+            return True
+    return False
 
 
 def _size_limits(rule: FirewallRule) -> Iterator[int]:
@@ -234,6 +265,7 @@ def _size_limits(rule: FirewallRule) -> Iterator[int]:
 
 
 def _is_constant(match: UnknownMatch) -> bool:
+    """Return whether a match that is not modelled has the same result for an idle and a busy cluster."""
     if match.kind in {MatchKind.ADDRESS_SET, MatchKind.BRIDGE_PORT}:
         return True
     return match.kind is MatchKind.PACKET and match.name.startswith(_CONSTANT_SELECTORS)
@@ -256,4 +288,5 @@ def _may_depend_on_querier(rule: FirewallRule) -> bool:
     if not rule.can_match(Field.PROTOCOL, (IGMP, ICMPV6)):
         return False
     fields = {condition.field for condition in simple_conditions(rule.conditions)}
-    return bool(rule.unknown_matches) or not fields.isdisjoint({Field.SOURCE, Field.SOURCE_MAC})
+    tests_sender = Field.SOURCE in fields or Field.SOURCE_MAC in fields
+    return tests_sender or bool(rule.unknown_matches)

@@ -53,24 +53,24 @@ class TrialLab:
         if self._session is None or not self._session.is_usable:
             self.close()
             self._session = self._open()
-        duration_s = (
-            self._setup_limit_s
-            + trial.warm_up_s * len(trial.stages)
-            + sum(stage.limit_s for stage in trial.stages)
+        warm_ups_s = trial.warm_up_s * len(trial.stages)
+        stages_s = sum(stage.limit_s for stage in trial.stages)
+        call = Call(
+            function=partial(run_trial, trial), duration_s=self._setup_limit_s + warm_ups_s + stages_s
         )
         try:
-            return cast(
-                "list[Observation]",
-                self._session.request(Call(function=partial(run_trial, trial), duration_s=duration_s)),
-            )
+            observations = self._session.request(call)
         except LabFailure as error:
-            raise StalledError(str(error).partition(";")[0]) from error
+            problem, _, _ = str(error).partition(";")
+            raise StalledError(problem) from error
+        return cast("list[Observation]", observations)
 
     def close(self) -> None:
         """Tear the lab down and remove its folder."""
         self._stack.close()
 
     def _open(self) -> Session:
+        """Start a minimal lab in a temporary folder. Each trial builds its own network in that process."""
         folder = Path(self._stack.enter_context(tempfile.TemporaryDirectory(prefix="mcast-replica-")))
         file = folder / "replica.scenario.yaml"
         write_atomically(file, _EMPTY_LAB)

@@ -55,7 +55,8 @@ class Trials:
         self._run = run
         self._results: dict[object, Observation] = {}
         check = self.application.keepalived
-        self.keepalived = check if check is not None and find_tool(check.argv[0]) else None
+        is_installed = check is not None and find_tool(check.argv[0])
+        self.keepalived = check if is_installed else None
         """The check for keepalived, or None if keepalived does not run."""
 
     def use_default_order(self) -> None:
@@ -76,7 +77,8 @@ class Trials:
                     reduced = drop_rejected(self.hosts[name], step, error)
                 self.hosts[name] = reduced or _without(self.hosts[name], step, error)
             # Only a reduced rule set can reveal further errors.
-            if not any(step.document for _, step, _ in failed):
+            has_rejected_rules = any(step.document for _, step, _ in failed)
+            if not has_rejected_rules:
                 return
             self._results.clear()
 
@@ -120,7 +122,8 @@ class Trials:
 
     def start_keepalived(self, changes: Sequence[HostChange]) -> Observation:
         """Make some changes, and then start keepalived."""
-        return self._trial(changes, self.hosts, [Stage(commands=_commands(changes), limit_s=self._settle_s)])
+        stage = Stage(commands=_commands(changes), limit_s=self._settle_s)
+        return self._trial(changes, self.hosts, [stage])
 
     def apply_while_broken(self, changes: Sequence[HostChange], paths: Sequence[Path]) -> Observation:
         """Let the fault take effect, and only then run the commands, as the user will.
@@ -159,9 +162,13 @@ class Trials:
         hosts: Collection[str],
         first_sender: str = "",
     ) -> Observation:
-        changes = [(host, change) for host, change in changes if host in hosts or change.on_switch]
-        stage = Stage(commands=_commands(changes), limit_s=_PROBE_S)
-        return self._trial(changes, hosts, [stage], paths, first_sender)
+        """Restore only some hosts, make the changes to them and to the switches, and probe the paths."""
+        applicable = []
+        for device, change in changes:
+            if device in hosts or change.on_switch:
+                applicable.append((device, change))
+        stage = Stage(commands=_commands(applicable), limit_s=_PROBE_S)
+        return self._trial(applicable, hosts, [stage], paths, first_sender)
 
     def _trial(
         self,
@@ -184,10 +191,11 @@ class Trials:
             self.replica.is_busy,
             first_sender,
         )
-        if (setup_key, repr(stages)) not in self._results:
+        result_key = (setup_key, repr(stages))
+        if result_key not in self._results:
             observations = self._run(self._new_trial(changes, names, stages, paths, first_sender))
             self._cache_results(setup_key, stages, observations)
-        return self._results[setup_key, repr(stages)]
+        return self._results[result_key]
 
     def _cache_results(
         self, setup_key: object, stages: Sequence[Stage], observations: Sequence[Observation]
@@ -196,7 +204,8 @@ class Trials:
         # Only a stage with a time limit has an observation.
         stage_counts = [number for number, stage in enumerate(stages, start=1) if stage.limit_s]
         for stage_count, observation in zip(stage_counts, observations, strict=True):
-            self._results.setdefault((setup_key, repr(stages[:stage_count])), observation)
+            stages_so_far = stages[:stage_count]
+            self._results.setdefault((setup_key, repr(stages_so_far)), observation)
 
     def _new_trial(
         self,
@@ -206,19 +215,23 @@ class Trials:
         paths: Sequence[Path] | None,
         first_sender: str,
     ) -> Trial:
+        """Describe a trial for the lab. The arguments are those of ``_trial``."""
         probed = self.application.paths if paths is None else tuple(paths)
         has_multicast = any(path.destination.is_multicast for path in probed)
         expiry_s = self.replica.expiry_s if has_multicast else 0.0
         plan = self.replica.bare_plan(changes)
-        # The LACP timers of the hosts' bonds cannot be shortened.
         is_slow = not self._is_virtual and expiry_s > _SPEED
+        # The LACP timers of the hosts' bonds cannot be shortened.
         if is_slow and not any(port.runs_lacp for port in plan.live_ports):
             plan = replace(plan, speed=_SPEED)
-        # The probes start after the memberships from the hosts' unsolicited reports have expired.
-        warm_up_s = expiry_s / plan.speed + _UNSOLICITED_REPORTS_S if expiry_s else 0.0
+        warm_up_s = 0.0
+        if expiry_s:
+            # The probes start after the memberships from the hosts' unsolicited reports have expired.
+            warm_up_s = expiry_s / plan.speed + _UNSOLICITED_REPORTS_S
+        restored_names = [name for name in self.hosts if name in names]
         return Trial(
             plan=plan,
-            hosts=tuple(self._trial_host(name, changes) for name in self.hosts if name in names),
+            hosts=tuple(self._trial_host(name, changes) for name in restored_names),
             stages=tuple(stages),
             paths=probed,
             first_sender=first_sender,
@@ -268,7 +281,9 @@ def _scope(argv: Sequence[str]) -> dict[str, str]:
     value_after = dict(pairwise(argv))
     interface = value_after.get("name") or value_after.get("dev")
     has_one_interface = argv.count("dev") <= 1
-    return {"interface": interface} if interface and has_one_interface else {}
+    if interface and has_one_interface:
+        return {"interface": interface}
+    return {}
 
 
 def _destination_scope(argv: Sequence[str]) -> dict[str, str]:
@@ -277,7 +292,12 @@ def _destination_scope(argv: Sequence[str]) -> dict[str, str]:
     default_prefix = "::/0" if "-6" in argv else "0.0.0.0/0"
     # The destination is the first word that is a prefix, unless the address has a peer.
     for word in argv:
-        prefix = default_prefix if word == "default" else value_after.get("peer", word)
+        if word == "default":
+            prefix = default_prefix
+        elif "peer" in value_after:
+            prefix = value_after["peer"]
+        else:
+            prefix = word
         with suppress(ValueError):
             network = ip_network(prefix, strict=False)
             return {"destination": str(network), "table": value_after.get("table", "main")}

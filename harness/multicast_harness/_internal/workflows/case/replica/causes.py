@@ -42,8 +42,11 @@ def found_causes(investigation: Investigation, *, is_reproduced: bool) -> Iterat
     outcome = "is healthy" if findings.heals else "loses fewer probes"
     text = f"the replica fails with this setting, and {outcome} after resetting only it{others}"
     for source, suspects in groups.items():
-        hosts = join_names(sorted({suspect.host for suspect in suspects}))
+        host_names = {suspect.host for suspect in suspects}
+        hosts = join_names(sorted(host_names))
+        # The source is the path of a shared file, or else the group's only setting.
         subject = f"the rule set from {source}" if isinstance(source, str) else source.text
+        distinct_sites = dict.fromkeys(_site(suspect) for suspect in suspects)
         kind = KnownCause(
             key=CAUSE_KEY,
             title=replace_unprintable(f"on {hosts}, {subject} {effect}"),
@@ -57,7 +60,7 @@ def found_causes(investigation: Investigation, *, is_reproduced: bool) -> Iterat
             supports=(Evidence(text=text, facts=tuple(_settings(suspects)), weight=Weight.PROVES),),
             against=(),
             doubtful=not is_reproduced,
-            sites=tuple(dict.fromkeys(map(_site, suspects))),
+            sites=tuple(distinct_sites),
         )
 
 
@@ -68,22 +71,29 @@ def _group_by_source(
     groups: dict[Suspect | str, list[Suspect]] = {}
     for suspect in suspects:
         lasting = repairs.get(suspect, suspect.reset).lasting
-        source = lasting.path if lasting and lasting.is_shared else suspect
-        groups.setdefault(source, []).append(suspect)
+        if lasting is not None and lasting.is_shared:
+            groups.setdefault(lasting.path, []).append(suspect)
+        else:
+            groups.setdefault(suspect, []).append(suspect)
     return groups
 
 
 def _settings(suspects: Sequence[Suspect]) -> Iterator[ResetSetting]:
+    """Yield the facts with which the report quotes some settings."""
     for suspect in suspects:
+        place = None
+        if suspect.file:
+            place = Place(source=suspect.file, line=suspect.line or 1)
         yield ResetSetting(
             where=suspect.host,
-            at=Place(source=suspect.file, line=suspect.line or 1) if suspect.file else None,
+            at=place,
             text=replace_unprintable(suspect.text),
             quote=replace_unprintable(suspect.quote),
         )
 
 
 def _site(suspect: Suspect) -> FaultSite:
+    """Return the host of a setting. On a switch, return the first site that its reset changes."""
     candidate = suspect.reset.on_switch
     if candidate is None:
         return FaultSite(host=suspect.host)
@@ -105,7 +115,8 @@ def superseded(cause: Cause, investigation: Investigation) -> Cause:
     if cause.key == NO_VOTE_KEY and investigation.disconnected:
         # The restored state lets a disconnected node reach the server, so the fault is outside the hosts.
         return replace(cause, explained_by=(), doubtful=False)
-    if not cause.kind.fault or cause.key.startswith("pacemaker") or is_untested:
+    is_outside_replica = is_untested or cause.key.startswith("pacemaker")
+    if not cause.kind.fault or is_outside_replica:
         return cause
     if cause.kind.level is Level.CAUSE:
         return replace(cause, doubtful=True)

@@ -35,12 +35,9 @@ def evaluate_rules(
 
     A replica is built only if these rules are the sole reason for an unverified result.
     """
-    traffic = reading.assessment.traffic
-    has_only_corosync = bool(traffic.transport) and not (traffic.vrrp or traffic.flows or traffic.vxlan)
-    has_all_nodes = all(entry.code is not AssumptionCode.NODE_DATA_MISSING for entry in reading.assumptions)
     hosts_by_entry = [_hosts_of_rules(reading, entry) for entry in reading.unexplained]
-    has_only_rules = all(hosts_by_entry)
-    if not (has_only_corosync and has_all_nodes and has_only_rules):
+    only_rules_are_unexplained = all(hosts_by_entry)
+    if not only_rules_are_unexplained or not _is_complete_cluster(reading):
         return reading, None
     places = {Place(source=entry.file, line=entry.line) for entry in reading.unexplained}
     cleared = require_health(apply_rules(reading.material, evaluated=places))
@@ -53,7 +50,10 @@ def evaluate_rules(
         investigation = investigate(site, question, on_progress)
     except HarnessError:  # the rules remain listed as not evaluated
         return reading, None
-    status, doubt = _evaluate_replica(investigation, set().union(*hosts_by_entry))
+    hosts_with_rules: set[str] = set()
+    for hosts in hosts_by_entry:
+        hosts_with_rules |= hosts
+    status, doubt = _evaluate_replica(investigation, hosts_with_rules)
     is_finished = not (investigation.is_interrupted or investigation.is_out_of_time)
     report = ReplicaReport(
         status=status,
@@ -62,7 +62,18 @@ def evaluate_rules(
         backend=investigation.backend,
     )
     replication = Replication(report=report, investigation=investigation)
-    return (reading if doubt else cleared), replication
+    if doubt:
+        return reading, replication
+    return cleared, replication
+
+
+def _is_complete_cluster(reading: Reading) -> bool:
+    """Return whether the input has data from all nodes, and shows no other traffic than that of corosync."""
+    traffic = reading.assessment.traffic
+    has_other_traffic = traffic.vrrp or traffic.flows or traffic.vxlan
+    if not traffic.transport or has_other_traffic:
+        return False
+    return all(entry.code is not AssumptionCode.NODE_DATA_MISSING for entry in reading.assumptions)
 
 
 def _evaluate_replica(investigation: Investigation, hosts: set[str]) -> tuple[ReplicaStatus, str]:
@@ -77,6 +88,7 @@ def _evaluate_replica(investigation: Investigation, hosts: set[str]) -> tuple[Re
 
 
 def _describe_result(reading: Reading, investigation: Investigation, doubt: str) -> str:
+    """Return the sentences that clear the rules, or that give the ``doubt`` as the reason not to."""
     locations = join_names(entry.location for entry in reading.unexplained if entry.line)
     subject = f"rules at {locations}" if locations else "firewall rules that the model cannot evaluate"
     if doubt:
@@ -107,7 +119,8 @@ def _hosts_of_rules(reading: Reading, entry: Assumption) -> set[str]:
     if entry.parameter("cause") == ONLY_FIREWALLS:
         return {snapshot.host for snapshot in inputs.snapshots}
     for member in inputs.members:
-        if member.snapshot and member.name == entry.file and member.command.endswith(" list ruleset"):
+        lists_running_rules = member.snapshot and member.command.endswith(" list ruleset")
+        if lists_running_rules and member.name == entry.file:
             return {member.host} if entry.line else set()
     return set()
 
@@ -117,7 +130,8 @@ def _find_limit(investigation: Investigation, hosts: set[str]) -> str:
     replica = investigation.replica
     application = replica.application
     idle_nodes = set(application.addresses) - set(application.daemon_hosts)
-    if not investigation.runs_real_daemon or application.stand_ins or hosts & idle_nodes:
+    has_idle_host = not hosts.isdisjoint(idle_nodes)
+    if not investigation.runs_real_daemon or application.stand_ins or has_idle_host:
         return "the installed corosync did not run on all of their hosts"
     if omissions := investigation.omissions:
         return f"the replica lacks the state at {omissions[0].location}"

@@ -26,39 +26,47 @@ def describe_replica(investigation: Investigation) -> str:
         clauses += _vrrp_roles(daemon.recorded)
     if findings.lost and not findings.daemon_fails:
         clauses.append(_describe_loss(findings.lost))
-    return "; ".join(filter(None, clauses)) or "all probes arrive"
+    text = "; ".join(clause for clause in clauses if clause)
+    return text or "all probes arrive"
 
 
 def describe_run(run: FaultRun) -> str:
     """Describe the state of a cluster at the end of a run."""
-    symptom = run.health.symptom
-    return replace(symptom, links={} if symptom.is_split else symptom.links, directions={}).describe()
+    symptom = replace(run.health.symptom, directions={})
+    if symptom.is_split:  # The memberships describe such a fault, so the links are left out.
+        symptom = replace(symptom, links={})
+    return symptom.describe()
 
 
 def describe_parts(investigation: Investigation) -> str:
     """Return the sentences that state which parts of the site the replica has."""
     replica = investigation.replica
     application, imported = replica.application, replica.network.imported
-    workload = "probes" if application.cluster is None else "the built-in cluster node"
     if investigation.runs_real_daemon:
         workload = f"the installed {application.name}"
-    restored = (name for name in replica.hosts if name not in replica.stand_ins)
+    elif application.cluster is not None:
+        workload = "the built-in cluster node"
+    else:
+        workload = "probes"
+    restored = [name for name in replica.hosts if name not in replica.stand_ins]
     text = f"The state of {join_names(restored)} was restored in a lab that ran {workload}"
-    absent = absent_nodes(investigation)
-    text += f", with default settings in place of the unknown state of {absent}." if absent else "."
+    if absent := absent_nodes(investigation):
+        text += f", with default settings in place of the unknown state of {absent}"
+    text += "."
     if investigation.disconnected and application.quorum_server is None:
         text += " The lab had no quorum server, because no real node is connected to it."
     if imported is None:
         return f"{text} Generic switches replaced the real ones, so no switch configuration was tested."
-    return (
-        f"{text} The lab also had the imported configuration of {join_names(imported.network['switches'])}."
-    )
+    switches = join_names(imported.network["switches"])
+    return f"{text} The lab also had the imported configuration of {switches}."
 
 
 def describe_untested(investigation: Investigation) -> str:
     """Return a sentence that names the hypotheses whose runs stalled, or an empty string."""
     texts = "; ".join(hypothesis.text for hypothesis in investigation.injections.stalled)
-    return texts and f"These faults are not ruled out, because their runs did not finish: {texts}."
+    if not texts:
+        return ""
+    return f"These faults are not ruled out, because their runs did not finish: {texts}."
 
 
 def absent_nodes(investigation: Investigation) -> str:
@@ -141,6 +149,7 @@ def _describe_loss(lost: Iterable[Path]) -> str:
 
 
 def _vrrp_roles(observation: Observation) -> Iterator[str]:
+    """Describe which hosts have each role in each VRRP instance, and on which hosts keepalived has exited."""
     hosts: dict[tuple[str, str], list[str]] = {}
     for host, state in observation.daemons.items():
         for instance, role in state.roles.items():

@@ -42,15 +42,16 @@ def replica_fix(
     if not findings.heals:
         remaining.append("a further fault, because the replica is not healthy after this fix")
     on_hosts = [(suspect, change) for suspect, change in findings.corrections if change.on_switch is None]
-    is_certain = is_conclusive and not (investigation.omissions or investigation.is_ambiguous)
+    is_certain = is_conclusive and not investigation.omissions and not investigation.is_ambiguous
     switch_steps, switch_edits = _switch_changes(investigation)
+    notes = [*findings.doubts, *_notes(investigation)]
     return CaseFix(
         change=SiteChange(edits=(*switch_edits, *host_edits(on_hosts, members))),
         text=fix_text(findings.corrections),
         is_verified=is_certain and findings.is_verified,
         tested_in="replica",
         steps=(*switch_steps, *fix_steps(on_hosts), *_restarts(investigation)),
-        notes=tuple(map(replace_unprintable, (*findings.doubts, *_notes(investigation)))),
+        notes=tuple(replace_unprintable(note) for note in notes),
         remaining=tuple(remaining),
     )
 
@@ -59,10 +60,14 @@ def _remaining_faults(investigation: Investigation, others: Sequence[Cause]) -> 
     """Describe the faults that the replica does not contain, and that its fix therefore leaves."""
     nodes = join_names(investigation.disconnected)
     unreachable = f"the quorum server remains unreachable from {nodes}, so the cluster lacks its vote"
+    has_reported_server = False
     for cause in others:
-        title = unreachable if nodes and cause.key == NO_VOTE_KEY else cause.title
+        title = cause.title
+        if nodes and cause.key == NO_VOTE_KEY:
+            title = unreachable
+            has_reported_server = True
         yield f"{title}; to fix it, {cause.kind.remedy}"
-    if nodes and not any(cause.key == NO_VOTE_KEY for cause in others):
+    if nodes and not has_reported_server:
         yield unreachable
     elif not others and needs_further_fault(investigation):
         yield "a further fault, because the real cluster's quorum differs from that of the replica"
@@ -75,27 +80,33 @@ def _switch_changes(investigation: Investigation) -> tuple[tuple[FixStep, ...], 
     repairs = [(suspect, change) for suspect, change in corrections if change.on_switch is not None]
     if imported is None or not repairs:
         return (), ()
-    fixed = apply_changes(imported.variant, [change.on_switch for _, change in repairs if change.on_switch])
+    candidates = [change.on_switch for _, change in repairs if change.on_switch]
+    fixed = apply_changes(imported.variant, candidates)
     parts = commands_between(imported.variant.scenario, fixed.scenario)
     steps = list(command_steps(parts))
     edits = list(site_change(parts).edits)
     # A setting for which the platform has no known command is described in words.
     for suspect, change in repairs:
         of_switch = [part for part in parts if part.device == suspect.host]
-        if not of_switch or of_switch[0].steps.without:
+        has_all_commands = bool(of_switch) and not of_switch[0].steps.without
+        if not has_all_commands:
             steps.append(FixStep(device=suspect.host, text=change.instruction))
         if not of_switch:
             edits.append(ManualEdit(device=suspect.host, text=change.instruction))
     warning = added_querier_warning(build(imported.variant), build(fixed))
     if steps and warning and investigation.replica.has_snooping_bridge:
-        steps[-1] = replace(steps[-1], notes=(*steps[-1].notes, warning))
+        last_step = steps[-1]
+        steps[-1] = replace(last_step, notes=(*last_step.notes, warning))
     return tuple(steps), tuple(edits)
 
 
 def _restarts(investigation: Investigation) -> Iterator[FixStep]:
     """Yield the restarts of corosync, if the replica recovered only after them."""
-    run = investigation.daemon.fix if isinstance(investigation.daemon, Corosync) else None
-    if run is not None and run.survives_restarts and not run.recovers:
+    daemon = investigation.daemon
+    if not isinstance(daemon, Corosync) or daemon.fix is None:
+        return
+    needs_restarts = daemon.fix.survives_restarts and not daemon.fix.recovers
+    if needs_restarts:
         for node in investigation.replica.application.daemon_hosts:
             yield FixStep(
                 device=node, text="restart corosync, unless the cluster has recovered", commands=(_RESTART,)
@@ -111,7 +122,8 @@ def _notes(investigation: Investigation) -> Iterator[str]:
             f"the fix is not verified, because state that the replica lacks may also affect {name}: "
             f"{omissions[0].location} ({omissions[0].reason}){more}"
         )
-    if unchecked := list(unchecked_traffic(investigation.replica.hosts, investigation.replica.application)):
+    unchecked = list(unchecked_traffic(investigation.replica.hosts, investigation.replica.application))
+    if unchecked:
         yield f"the site is too large to test all other traffic; the test left out {join_names(unchecked)}"
     if investigation.is_ambiguous:
         yield "the fix is not verified, because it helps only if the switches snoop; add their configurations"

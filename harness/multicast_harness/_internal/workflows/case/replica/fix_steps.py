@@ -24,6 +24,7 @@ def remedy(suspect: Suspect, change: DeviceChange | None = None) -> str:
     """Return the phrase that tells the user how to correct a setting. ``change`` is the chosen repair."""
     change = change or suspect.reset
     lasting = change.lasting
+    # The phrase names the lasting change if that is specific enough, and otherwise the temporary one.
     if lasting is not None and lasting.is_shared:
         text = lasting.text
     elif change.summary and change.edits:
@@ -43,8 +44,11 @@ def remedy(suspect: Suspect, change: DeviceChange | None = None) -> str:
 def fix_text(corrections: Sequence[tuple[Suspect, DeviceChange]]) -> str:
     """Return the phrase that summarises a whole fix."""
     phrases = [replace_unprintable(lasting.text) for lasting in _shared_changes(corrections)]
-    phrases += [remedy(suspect, change) for suspect, change in corrections if not _is_shared(change)]
-    return "; also ".join(dict.fromkeys(phrases))
+    for suspect, change in corrections:
+        if not _is_shared(change):
+            phrases.append(remedy(suspect, change))
+    distinct_phrases = dict.fromkeys(phrases)
+    return "; also ".join(distinct_phrases)
 
 
 def fix_steps(corrections: Sequence[tuple[Suspect, DeviceChange]]) -> list[FixStep]:
@@ -53,8 +57,8 @@ def fix_steps(corrections: Sequence[tuple[Suspect, DeviceChange]]) -> list[FixSt
     for suspect, change in corrections:
         step = fix_step(suspect, change)
         # The lines of a lasting change appear only once, in the first step or in that for the shared file.
-        on_device = [earlier.persist for earlier in steps if earlier.device == step.device]
-        is_repeated = bool(step.persist) and step.persist in on_device
+        listed_for_device = [earlier.persist for earlier in steps if earlier.device == step.device]
+        is_repeated = bool(step.persist) and step.persist in listed_for_device
         if _is_shared(change) or is_repeated:
             step = replace(step, persist=(), notes=_notes(change, ()))
         steps.append(step)
@@ -71,32 +75,49 @@ def fix_step(suspect: Suspect, change: DeviceChange) -> FixStep:
     lasting = change.lasting
     if change.summary:
         text = change.summary
-    elif not change.commands:
-        text = change.instruction or (lasting.text if lasting else f"remove {suspect.text}")
-    elif suspect.state_class is StateClass.FIREWALL:
+    elif change.commands and suspect.state_class is StateClass.FIREWALL:
         text = f"exempt the traffic from {suspect.text}"
-    else:
+    elif change.commands:
         text = f"correct {suspect.text}"
+    elif change.instruction:
+        text = change.instruction
+    elif lasting is not None:
+        text = lasting.text
+    else:
+        text = f"remove {suspect.text}"
+
+    lasting_lines: tuple[str, ...] = ()
+    lasting_notes: list[str] = []
+    if lasting is not None:
+        lasting_lines = _printable(*lasting.lines)
+        lasting_notes = _describe(lasting)
     return FixStep(
         device=suspect.host,
         text=replace_unprintable(text),
         commands=tuple(map(str, change.commands)),
         undo=tuple(map(str, change.undo)),
-        persist=_printable(*lasting.lines) if lasting else (),
-        notes=_notes(change, _describe(lasting) if lasting else ()),
+        persist=lasting_lines,
+        notes=_notes(change, lasting_notes),
     )
 
 
-def _describe(lasting: LastingChange) -> tuple[str, ...]:
+def _describe(lasting: LastingChange) -> list[str]:
+    """Return the notes that explain a lasting change. Some of them can be empty."""
     if not lasting.is_needed:
-        return (f"only the running state differs, and no lasting change is needed: {lasting.text}",)
-    return f"lasting change: {lasting.text}", lasting.note, _UNTESTED if lasting.lines else ""
+        return [f"only the running state differs, and no lasting change is needed: {lasting.text}"]
+    notes = [f"lasting change: {lasting.text}", lasting.note]
+    if lasting.lines:
+        notes.append(_UNTESTED)
+    return notes
 
 
 def _notes(change: DeviceChange, lasting_notes: Sequence[str]) -> tuple[str, ...]:
-    notes = [change.instruction] if change.commands else []
-    if change.commands and change.lasting is not None and change.lasting.is_needed:
-        notes.append(f"these commands are temporary, and are undone by {change.lasting.undone_by}")
+    """Return the notes on the commands of a change, followed by the ``lasting_notes``."""
+    notes = []
+    if change.commands:
+        notes.append(change.instruction)
+        if change.lasting is not None and change.lasting.is_needed:
+            notes.append(f"these commands are temporary, and are undone by {change.lasting.undone_by}")
     return _printable(*notes, *lasting_notes)
 
 
@@ -113,9 +134,11 @@ def _shared_changes(corrections: Sequence[tuple[Suspect, DeviceChange]]) -> list
             continue
         key = (lasting.path, lasting.text)
         earlier = merged.get(key, lasting)
-        merged[key] = replace(earlier, lines=tuple(dict.fromkeys(earlier.lines + lasting.lines)))
+        distinct_lines = dict.fromkeys(earlier.lines + lasting.lines)
+        merged[key] = replace(earlier, lines=tuple(distinct_lines))
     return list(merged.values())
 
 
 def _printable(*texts: str) -> tuple[str, ...]:
+    """Sanitise some texts for display, and leave out the empty ones."""
     return tuple(replace_unprintable(text) for text in texts if text)

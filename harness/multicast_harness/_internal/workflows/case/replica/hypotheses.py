@@ -143,8 +143,12 @@ def _sites(hypothesis: Hypothesis, replica: SiteReplica) -> Iterator[FaultSite]:
             continue
         for link in hypothesis.links:
             for adapter in replica.network.segments.link_adapters.get((host, link), ()):
-                switch, port = replica.network.real_port((host, adapter)) or ("", "")
-                yield FaultSite(host=host, interface=adapter, switch=switch, port=port)
+                switch_port = replica.network.real_port((host, adapter))
+                if switch_port is None:
+                    yield FaultSite(host=host, interface=adapter)
+                else:
+                    switch, port = switch_port
+                    yield FaultSite(host=host, interface=adapter, switch=switch, port=port)
 
 
 def _advice(hypothesis: Hypothesis, replica: SiteReplica) -> tuple[str, str, str]:
@@ -152,8 +156,10 @@ def _advice(hypothesis: Hypothesis, replica: SiteReplica) -> tuple[str, str, str
     application = replica.application
     host, link = hypothesis.hosts[0], hypothesis.links[0]
     sent = [path for path in application.paths if path.sender == host and path.link == link]
-    path = next(path for path in sent if path.receiver != host)
+    to_peers = [path for path in sent if path.receiver != host]
+    path = to_peers[0]  # The commands use this path as an example.
     sites = list(_sites(hypothesis, replica))
+    place = "; ".join(str(site) for site in sites)
     values = {
         "host": host,
         "address": path.source,
@@ -161,7 +167,7 @@ def _advice(hypothesis: Hypothesis, replica: SiteReplica) -> tuple[str, str, str
         "port": path.port,
         "adapter": replica.network.endpoint(host, link),
         "nodes": " ".join(application.addresses),
-        "place": "; ".join(map(str, sites)) or "the nodes",
+        "place": place or "the nodes",
     }
     templates = _ADVICE[hypothesis.kind]
     command, result, remedy = [replace_unprintable(template.format(**values)) for template in templates]

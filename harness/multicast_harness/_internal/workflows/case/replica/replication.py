@@ -58,7 +58,7 @@ from multicast_harness._internal.workflows.replica.investigation import (
     Question,
     investigate,
 )
-from multicast_harness._internal.workflows.replica.kernel_state.model import HostState
+from multicast_harness._internal.workflows.replica.kernel_state.model import HostState, Suspect
 from multicast_harness._internal.workflows.replica.matching import affected_hosts
 from multicast_harness._internal.workflows.replica.other_applications import (
     flow_application,
@@ -113,9 +113,11 @@ class Replication:
         causes on the hosts are no longer probable.
         """
         investigation = self.investigation
-        if investigation is not None and investigation.injections.matches:
+        if investigation is None:
+            return reading
+        if investigation.injections.matches:
             return _with_hypothesis(reading, investigation)
-        if investigation is None or not investigation.findings.causes:
+        if not investigation.findings.causes:
             return reading
         is_reproduced = self.report.status.is_match
         faults = list(reading.assessment.faults)
@@ -124,24 +126,37 @@ class Replication:
                 # Neither the input nor the time of the loss shows that the assumed snooping exists.
                 faults = [cause for cause in faults if not cause.kind.multicast_only]
             # The replica fails only with assumed snooping, so the evidence must point to multicast too.
-            is_reproduced &= any(cause.kind.multicast_only for cause in faults)
-        inferred = []
-        for cause in reading.causes:
-            is_covered = self.is_conclusive or (is_reproduced and is_repaired(cause, investigation))
-            inferred.append(superseded(cause, investigation) if is_covered else cause)
-        inferred.sort(key=lambda cause: cause.certainty != "probable")
+            points_to_multicast = any(cause.kind.multicast_only for cause in faults)
+            is_reproduced = is_reproduced and points_to_multicast
+        inferred = self._demote_covered_causes(reading.causes, investigation, is_reproduced=is_reproduced)
         leading = [] if is_reproduced else faults
         by_experiment = found_causes(investigation, is_reproduced=is_reproduced)
         remaining = [cause for cause in inferred if cause not in leading]
         return _with_ranking(reading, (*leading, *by_experiment, *remaining))
 
+    def _demote_covered_causes(
+        self, causes: Sequence[Cause], investigation: Investigation, *, is_reproduced: bool
+    ) -> list[Cause]:
+        """Demote the inferred causes that the experiments cover. The probable causes come first."""
+        revised = []
+        for cause in causes:
+            is_healed_by_resets = is_reproduced and is_repaired(cause, investigation)
+            if self.is_conclusive or is_healed_by_resets:
+                revised.append(superseded(cause, investigation))
+            else:
+                revised.append(cause)
+        return sorted(revised, key=lambda cause: cause.certainty != "probable")
+
     def fix(self, reading: Reading) -> CaseFix | None:
         """Return the replica's fix, or None if the replica did not find the first cause."""
-        if reading.faults and reading.faults[0].key == HYPOTHESIS_KEY:
-            remedy = reading.faults[0].kind.remedy
+        if not reading.faults:
+            return None
+        first_cause = reading.faults[0]
+        if first_cause.key == HYPOTHESIS_KEY:
+            remedy = first_cause.kind.remedy
             change = SiteChange(edits=(ManualEdit(device="", text=remedy),))
             return CaseFix(text=remedy, is_verified=False, tested_in="replica", change=change)
-        if self.investigation is None or not reading.faults or reading.faults[0].key != CAUSE_KEY:
+        if self.investigation is None or first_cause.key != CAUSE_KEY:
             return None
         others = [cause for cause in reading.assessment.faults if cause.key != CAUSE_KEY]
         members = reading.material.inputs.members
@@ -156,8 +171,8 @@ def _with_hypothesis(reading: Reading, investigation: Investigation) -> Reading:
             causes.append(replace(cause, doubtful=True))
         else:
             causes.append(cause)
-    # A refuted cause has been replaced, so it is no longer among the causes.
     probable = [cause for cause in reading.assessment.faults if cause.kind.level is Level.CAUSE]
+    # A refuted cause has been replaced, so it is no longer among the causes.
     leading = [cause for cause in probable if cause in causes]
     remaining = [cause for cause in causes if cause not in leading]
     return _with_ranking(reading, (*leading, hypothesis_cause(investigation), *remaining))
@@ -182,8 +197,8 @@ def replicate(
     Return None unless the input has the state of whole hosts, and shows a fault that they could reproduce.
     """
     has_state = any(snapshot.format != "pvereport" for snapshot in reading.material.inputs.snapshots)
-    has_fault = _needs_cluster(reading, observed) or _has_vrrp_fault(reading)
-    if not has_state or not (has_fault or _reported_flows(reading)):
+    has_fault = _needs_cluster(reading, observed) or _has_vrrp_fault(reading) or _reported_flows(reading)
+    if not has_state or not has_fault:
         return None
     if within_s == 0:
         return _not_attempted("Labs are turned off; allow them to find the cause by experiment.")
@@ -201,9 +216,9 @@ def replicate(
     try:
         investigation = investigate(site, question, on_progress)
     except (HostError, NoReplicaError) as error:
-        return _not_attempted(f"No replica was built: {_first_line(error)}. {_PREDICTION}")
+        return _not_attempted(f"No replica was built: {_on_one_line(error)}. {_PREDICTION}")
     except HarnessError as error:
-        return _failed(_first_line(error))
+        return _failed(_on_one_line(error))
     return _with_next_step(reading, investigation, _report(investigation))
 
 
@@ -248,7 +263,8 @@ def _needs_cluster(reading: Reading, observed: Symptom) -> bool:
     """
     if reading.facts.traffic.transport == "udp":
         for cause in reading.assessment.faults:
-            if cause.kind.multicast_only and any(site.host for site in cause.sites):
+            is_on_host = any(site.host for site in cause.sites)
+            if cause.kind.multicast_only and is_on_host:
                 return True
     return _has_cluster_fault(reading, observed)
 
@@ -271,49 +287,66 @@ def _reported_flows(reading: Reading) -> list[Flow]:
 
 
 def _find_application(reading: Reading, observed: Symptom, hosts: Sequence[HostState]) -> Application | None:
+    """Choose the traffic to reproduce: the user's flows, or else a faulty cluster, or else VRRP."""
     if flows := _reported_flows(reading):
         return flow_application(hosts, flows)
-    is_needed = _needs_cluster(reading, observed)
-    cluster = corosync_application(hosts, affected_hosts(observed)) if is_needed else None
+    cluster = None
+    if _needs_cluster(reading, observed):
+        cluster = corosync_application(hosts, affected_hosts(observed))
     if cluster is None and _has_vrrp_fault(reading):
         return vrrp_application(hosts, reading.facts.traffic.vrrp)
     return cluster
 
 
-def _first_line(error: HarnessError) -> str:
-    lines = without_backend_option(str(error)).splitlines()[:2]
-    return replace_unprintable("; ".join(line.strip() for line in lines).removesuffix("."))
+def _on_one_line(error: HarnessError) -> str:
+    """Join the first two lines of an error, so that they can be part of a sentence."""
+    lines = without_backend_option(str(error)).splitlines()
+    text = "; ".join(line.strip() for line in lines[:2])
+    return replace_unprintable(text.removesuffix("."))
 
 
 def _report(investigation: Investigation) -> ReplicaReport:
+    """Return the section of the report for a replica that was built."""
     findings = investigation.findings
-    status, result = compare(investigation)
-    untested = replace_unprintable(describe_untested(investigation))
-    text = f"{describe_parts(investigation)} {result} {untested}".rstrip()
-    if investigation.is_interrupted:
-        status = ReplicaStatus.INTERRUPTED
-        text = "The experiments were interrupted. Their findings are incomplete and unconfirmed."
-    elif investigation.is_out_of_time:
-        if not (findings.daemon_fails or investigation.injections.matches):
-            status, text = ReplicaStatus.OUT_OF_TIME, describe_parts(investigation)
-        text = f"{text} {_OUT_OF_TIME}"
-    is_known = findings.is_faulty or status not in {ReplicaStatus.INTERRUPTED, ReplicaStatus.OUT_OF_TIME}
-    causes = (
-        ReplicaCause(
-            host=cause.host,
-            state_class=cause.state_class.value,
-            text=replace_unprintable(cause.text),
-            quote=replace_unprintable(cause.quote),
-            file=cause.file,
-            line=cause.line,
-        )
-        for cause in findings.causes
-    )
+    status, text = _status_and_text(investigation)
+    # Experiments that ended before they showed a fault do not prove that the replica is healthy.
+    has_ended_early = status in {ReplicaStatus.INTERRUPTED, ReplicaStatus.OUT_OF_TIME}
+    state = ""
+    if findings.is_faulty or not has_ended_early:
+        state = replace_unprintable(describe_replica(investigation))
     return ReplicaReport(
         status=status,
         text=text,
-        state=replace_unprintable(describe_replica(investigation)) if is_known else "",
+        state=state,
         backend=investigation.backend,
-        causes=tuple(causes),
+        causes=tuple(_reported_cause(suspect) for suspect in findings.causes),
         hypotheses=tuple(list_matches(investigation)),
+    )
+
+
+def _status_and_text(investigation: Investigation) -> tuple[ReplicaStatus, str]:
+    """Return the status of an investigation, which may have ended early, and the text that explains it."""
+    if investigation.is_interrupted:
+        text = "The experiments were interrupted. Their findings are incomplete and unconfirmed."
+        return ReplicaStatus.INTERRUPTED, text
+    parts = describe_parts(investigation)
+    has_reproduction = investigation.findings.daemon_fails or investigation.injections.matches
+    if investigation.is_out_of_time and not has_reproduction:
+        return ReplicaStatus.OUT_OF_TIME, f"{parts} {_OUT_OF_TIME}"
+    status, result = compare(investigation)
+    untested = replace_unprintable(describe_untested(investigation))
+    text = f"{parts} {result} {untested}".rstrip()
+    if investigation.is_out_of_time:
+        text += f" {_OUT_OF_TIME}"
+    return status, text
+
+
+def _reported_cause(suspect: Suspect) -> ReplicaCause:
+    return ReplicaCause(
+        host=suspect.host,
+        state_class=suspect.state_class.value,
+        text=replace_unprintable(suspect.text),
+        quote=replace_unprintable(suspect.quote),
+        file=suspect.file,
+        line=suspect.line,
     )

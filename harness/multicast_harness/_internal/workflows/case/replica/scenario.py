@@ -20,6 +20,7 @@ from multicast_harness._internal.workflows.case.replica.description import descr
 from multicast_harness._internal.workflows.replica.cluster_runs import FaultRun, FixRun
 from multicast_harness._internal.workflows.replica.cluster_scenario import CLUSTER, FAULT, FIX
 from multicast_harness._internal.workflows.replica.daemons import Corosync
+from multicast_harness._internal.workflows.replica.injection import Injections
 from multicast_harness._internal.workflows.replica.investigation import Investigation
 from multicast_harness._internal.workflows.replica.linux_states import LinuxStates, Section
 from multicast_harness._internal.workflows.replica.site_replica import plan_of
@@ -40,25 +41,45 @@ _MIN_PAUSE = "6s"
 
 def replica_scenario_text(investigation: Investigation, report: CaseReport) -> str:
     """Return the scenario, after both of its variants have passed in a lab. Raises NoScenarioError."""
-    daemon, injections = investigation.daemon, investigation.injections
-    is_reproduced = report.replica is not None and report.replica.status.is_match
-    if injections.matches and injections.removal is not None and injections.removal.recovers:
-        hypothesis, run = injections.matches[0]
-        title, source = f"Hypothesis: {hypothesis.text}", "the fault was injected, and matches the evidence"
-        sections = _cluster(run, injections.removal, "The injected fault is removed.")
-    elif report.fix is None or not (investigation.findings.is_verified and is_reproduced):
-        raise NoScenarioError("no fix for the diagnosed cause was verified in the replica")
+    injections = investigation.injections
+    recovers_from_injection = injections.removal is not None and injections.removal.recovers
+    if injections.matches and recovers_from_injection:
+        sections = _injected_fault(injections)
     else:
-        title, source = f"Regression test: {report.causes[0].title}", "the fault was found in a replica"
-        if isinstance(daemon, Corosync) and daemon.fault is not None and daemon.fix is not None:
-            sections = _cluster(daemon.fault, daemon.fix, f"{report.fix.text}.")
-        else:
-            sections = _stream(investigation, f"{report.fix.text}.")
-    sections |= {"scenario": title, "source": f"mcast diagnose; {source}"}
+        sections = _restored_fault(investigation, report)
     sections["assumptions"] = [_without_empty(entry.as_data()) for entry in investigation.assumptions]
     # The long sections come last, so that the reader sees the fault and the fix first.
-    bulk = {key: sections.pop(key) for key in _BULK_KEYS}
-    return f"{MARK}\n{dump_scenario(sections)}\n{_BULK}\n{dump_scenario(_without_empty(bulk))}"
+    bulk = {}
+    for key in _BULK_KEYS:
+        bulk[key] = sections.pop(key)
+    return "\n".join([MARK, dump_scenario(sections), _BULK, dump_scenario(_without_empty(bulk))])
+
+
+def _injected_fault(injections: Injections) -> Section:
+    """Return the scenario that injects the most likely hypothesis, and then removes it."""
+    assert injections.removal is not None
+    hypothesis, run = injections.matches[0]
+    sections = _cluster(run, injections.removal, "The injected fault is removed.")
+    sections["scenario"] = f"Hypothesis: {hypothesis.text}"
+    sections["source"] = "mcast diagnose; the fault was injected, and matches the evidence"
+    return sections
+
+
+def _restored_fault(investigation: Investigation, report: CaseReport) -> Section:
+    """Return the scenario for a cause in the recorded state. Raises NoScenarioError."""
+    is_reproduced = report.replica is not None and report.replica.status.is_match
+    is_verified = is_reproduced and investigation.findings.is_verified
+    if report.fix is None or not is_verified:
+        raise NoScenarioError("no fix for the diagnosed cause was verified in the replica")
+    daemon = investigation.daemon
+    about_fix = f"{report.fix.text}."
+    if isinstance(daemon, Corosync) and daemon.fault is not None and daemon.fix is not None:
+        sections = _cluster(daemon.fault, daemon.fix, about_fix)
+    else:
+        sections = _stream(investigation, about_fix)
+    sections["scenario"] = f"Regression test: {report.causes[0].title}"
+    sections["source"] = "mcast diagnose; the fault was found in a replica"
+    return sections
 
 
 def _without_empty(section: Mapping[str, object]) -> Section:
@@ -101,9 +122,13 @@ def _symptoms(run: FaultRun) -> Iterator[Section]:
     at_end: Section = {"cluster": CLUSTER, "at": duration(scenario.observed_s)}
     if symptom.has_cluster_fault or symptom.stopped:
         # Exact memberships can be expected only if none has changed since the fault took effect.
-        is_steady = all(len(views) == 1 for views in run.health.views.values()) and not symptom.stopped
-        rings: Section = {node: sorted(view.members or ()) for node, view in symptom.views.items()}
-        if is_steady and any(len(members) < symptom.size for members in rings.values()):
+        has_constant_views = all(len(views) == 1 for views in run.health.views.values())
+        is_steady = has_constant_views and not symptom.stopped
+        rings: Section = {}
+        for node, view in symptom.views.items():
+            rings[node] = sorted(view.members or ())
+        has_partial_ring = any(len(members) < symptom.size for members in rings.values())
+        if is_steady and has_partial_ring:
             yield OneLine(at_end, ring=rings)
         else:
             yield at_end | {"ring": "split"}
@@ -130,13 +155,19 @@ def passing_expectations(
     """Return the expectations that the records of a variant meet."""
     if not candidates:
         return []
-    variants = {variant: sections["variants"][variant] | {"expect": list(candidates)}}
-    plan = plan_of(sections | {"variants": variants}, variant)
-    failed = {
-        verdict.expectation.where for verdict in judge(plan, records) if verdict.status is not Status.PASSED
-    }
+    with_candidates = sections["variants"][variant] | {"expect": list(candidates)}
+    plan = plan_of(sections | {"variants": {variant: with_candidates}}, variant)
+    failed_places = set()
+    for verdict in judge(plan, records):
+        if verdict.status is not Status.PASSED:
+            failed_places.add(verdict.expectation.where)
+    # A candidate can result in several expectations of the plan, which then share its place in the file.
     places = dict.fromkeys(expectation.where for expectation in plan.expectations)
-    return [candidate for candidate, place in zip(candidates, places, strict=True) if place not in failed]
+    passing = []
+    for candidate, place in zip(candidates, places, strict=True):
+        if place not in failed_places:
+            passing.append(candidate)
+    return passing
 
 
 def _stream(investigation: Investigation, about_fix: str) -> Section:
@@ -183,10 +214,14 @@ def _path_to_check(investigation: Investigation) -> TrafficPath:
         raise NoScenarioError(f"a scenario cannot express that {first} must send first")
     # Prefer a path that caused the fault to one whose loss the daemon tolerated, as a VRRP master does.
     faulty_hosts = {cause.host for cause in findings.causes}
-    return max(lost, key=lambda path: path.receiver in faulty_hosts)
+    for path in lost:
+        if path.receiver in faulty_hosts:
+            return path
+    return lost[0]
 
 
 def _stream_traffic(investigation: Investigation, path: TrafficPath) -> Section:
+    """Return the traffic entry that sends along a path, as UDP or else as VRRP."""
     network = investigation.replica.network
     protocol: Section = {"port": path.port} if path.protocol == UDP else {"pattern": "keepalived"}
     return {
@@ -203,12 +238,8 @@ def _check(sections: Section, backend: str) -> None:
     """Raise NoScenarioError unless both variants pass."""
     with tempfile.TemporaryDirectory(prefix="mcast-replica-") as folder, Runs() as runs:
         for variant in (FAULT, FIX):
-            runs.submit(
-                variant,
-                RunRequest(
-                    plan=plan_of(sections, variant, Path(folder)), backend=backend, parent=Path(folder)
-                ),
-            )
+            plan = plan_of(sections, variant, Path(folder))
+            runs.submit(variant, RunRequest(plan=plan, backend=backend, parent=Path(folder)))
         for variant in (FAULT, FIX):
             outcome = runs.wait(variant)
             if outcome.exit_code is not ExitCode.PASSED:

@@ -28,6 +28,8 @@ from multicast_harness._internal.workflows.replica.kernel_state.routing import R
 
 _Network = IPv4Network | IPv6Network
 _MULTICAST = (ip_network("224.0.0.0/4"), ip_network("ff00::/8"))
+_ADOPTED_OPTIONS: Sequence[str] = ("via", "metric")
+"""The options that a host copies from a peer's route."""
 
 
 class _PeerAddress(NamedTuple):
@@ -43,7 +45,8 @@ def extra_addresses(comparison: PeerComparison) -> Iterator[SuspectDraft]:
     host = comparison.host
     for link, address in reversed(host.addresses):
         ip = address.value.ip
-        if ip in host.expected and address is _regular_instance(comparison, ip):
+        is_cluster_address = ip in host.expected and address is _regular_instance(comparison, ip)
+        if is_cluster_address:
             moved = _moved(comparison, link, address)
             if moved is not None:  # Its reset corrects the prefix length too.
                 yield moved
@@ -63,7 +66,8 @@ def _can_capture_traffic(comparison: PeerComparison, address: LinkAddress) -> bo
         if cluster_ip == ip or cluster_ip in address.subnet.network:
             return True
     local_subnets = {cluster_address.value.network for _, cluster_address in host.cluster_addresses}
-    return any(ip in subnet for subnet in comparison.subnets | local_subnets)
+    cluster_subnets = comparison.subnets | local_subnets
+    return _is_in_any(ip, cluster_subnets)
 
 
 def _additional_address(comparison: PeerComparison, link: Link, address: LinkAddress) -> SuspectDraft:
@@ -107,12 +111,15 @@ def _removal(host: HostNetworkState, link: Link, address: LinkAddress) -> list[L
     """Return the commands that delete an address, but not the secondary addresses in its subnet."""
     subnet = address.subnet.network
     has_siblings = any(other is not address and other.subnet.network == subnet for other in link.addresses)
-    if address.value.version == 6 or "secondary" in address.options or not has_siblings:
+    is_primary = address.value.version == 4 and "secondary" not in address.options
+    if not is_primary or not has_siblings:
         return [_delete(address)]
     # The kernel deletes the secondary addresses with their primary address, unless it may promote them.
     key = f"net.ipv4.conf.{link.name.replace('.', '/')}.promote_secondaries"
-    before = host.values.get((link.name, "net.ipv4.conf.*.promote_secondaries"), "0")
-    return [command("sysctl", "-w", f"{key}=1"), _delete(address), command("sysctl", "-w", f"{key}={before}")]
+    old_value = host.values.get((link.name, "net.ipv4.conf.*.promote_secondaries"), "0")
+    allow_promotion = command("sysctl", "-w", f"{key}=1")
+    restore_setting = command("sysctl", "-w", f"{key}={old_value}")
+    return [allow_promotion, _delete(address), restore_setting]
 
 
 def _moved(comparison: PeerComparison, link: Link, address: LinkAddress) -> SuspectDraft | None:
@@ -120,17 +127,19 @@ def _moved(comparison: PeerComparison, link: Link, address: LinkAddress) -> Susp
     host, ip = comparison.host, address.value.ip
     for peer, peer_link, peer_address in _peer_addresses(comparison, ip):
         usual_link = host.links.get(peer_link.name)
-        if usual_link is None or not host.is_free(usual_link) or "LOWER_UP" not in usual_link.flags:
+        if usual_link is None:
             continue
-        wanted = f"{ip}/{peer_address.value.network.prefixlen}"
-        text = f"the address {address.value} on {link.name} ({peer.name} uses {usual_link.name})"
-        return _replacement(address, wanted, usual_link, text)
+        has_carrier = "LOWER_UP" in usual_link.flags
+        if has_carrier and host.is_free(usual_link):
+            corrected = f"{ip}/{peer_address.value.network.prefixlen}"
+            text = f"the address {address.value} on {link.name} ({peer.name} uses {usual_link.name})"
+            return _replacement(address, corrected, usual_link, text)
     return None
 
 
-def _replacement(address: LinkAddress, wanted: str, link: Link, text: str) -> SuspectDraft:
+def _replacement(address: LinkAddress, new_value: str, link: Link, text: str) -> SuspectDraft:
     """Return the suspect that gives an address another prefix length or interface."""
-    new_address = ip_interface(wanted)
+    new_address = ip_interface(new_value)
     corrected = LinkAddress(
         value=new_address,
         subnet=new_address,
@@ -162,14 +171,14 @@ def _prefix_length(comparison: PeerComparison, link: Link, address: LinkAddress)
     shortest = min(current.network.prefixlen, *peer_lengths.values())
     suffixes = {name: f"/{length}" for name, length in peer_lengths.items()}
     usual_suffix, remark = comparison.consensus(f"/{current.network.prefixlen}", suffixes, f"/{shortest}")
-    wanted = ip_interface(f"{current.ip}{usual_suffix}")
-    excludes_peer = any(
-        ip in current.network and ip not in wanted.network for ip in comparison.peer_addresses
-    )
-    if wanted != current and not excludes_peer:
-        yield _replacement(
-            address, str(wanted), link, f"the prefix length of {current} on {link.name}{remark}"
-        )
+    corrected = ip_interface(f"{current.ip}{usual_suffix}")
+    if corrected == current:
+        return
+    local_peers = [ip for ip in comparison.peer_addresses if ip in current.network]
+    keeps_peers_local = all(ip in corrected.network for ip in local_peers)
+    if keeps_peers_local:
+        text = f"the prefix length of {current} on {link.name}{remark}"
+        yield _replacement(address, str(corrected), link, text)
 
 
 def missing_addresses(comparison: PeerComparison) -> Iterator[SuspectDraft]:
@@ -205,10 +214,7 @@ def _absent_addresses(comparison: PeerComparison) -> Iterator[SuspectDraft]:
         peer_addresses = _peer_addresses(comparison, expected)
         if not peer_addresses:
             continue
-        # Prefer a peer whose interface has a counterpart here, so that no interface must be created.
-        peer, peer_link, _ = max(
-            peer_addresses, key=lambda candidate: candidate.link.name in candidate.peer.own_names
-        )
+        peer, peer_link, _ = _preferred_model(peer_addresses)
         if peer_link.name in peer.own_names:
             link = host.links[peer.own_names[peer_link.name]]
             yield _absent_address(expected, peer_addresses, interface=link.name, row=link.address_row)
@@ -220,6 +226,14 @@ def _absent_addresses(comparison: PeerComparison) -> Iterator[SuspectDraft]:
             created_interfaces.add(peer_link.name)
             yield interface_suspect
         yield _absent_address(expected, peer_addresses, interface=peer_link.name, row=interface_suspect.row)
+
+
+def _preferred_model(peer_addresses: Sequence[_PeerAddress]) -> _PeerAddress:
+    """Prefer a peer whose interface has a counterpart here, so that no interface must be created."""
+    for candidate in peer_addresses:
+        if candidate.link.name in candidate.peer.own_names:
+            return candidate
+    return peer_addresses[0]
 
 
 def _absent_address(
@@ -271,15 +285,13 @@ def extra_routes(comparison: PeerComparison) -> Iterator[SuspectDraft]:
             else:
                 reset = route.command("del")
                 undo = route.command("add")
-            text = f'the route "{route.row}"'
-            is_shared = comparison.is_shared(route.command("add"))
             draft = SuspectDraft(
                 state_class=StateClass.ROUTE,
-                text=text,
+                text=f'the route "{route.row}"',
                 row=route.row,
                 commands=[reset],
                 undo=[undo],
-                is_shared=is_shared,
+                is_shared=comparison.is_shared(route.command("add")),
             )
             if _is_wide(comparison, route.destination):  # Other traffic may need the route.
                 draft.exceptions = partial(_route_exceptions, comparison.host, route)
@@ -301,7 +313,8 @@ def add_rule_alternatives(comparison: PeerComparison, draft: SuspectDraft) -> No
 
     # A rule for certain ports, or one that only rejects certain senders, has no other purpose to preserve.
     selects_ports = "sport" in argv or "dport" in argv
-    is_general = not selects_ports and ("lookup" in argv or "to" in argv)
+    only_rejects_senders = "lookup" not in argv and "to" not in argv
+    is_general = not selects_ports and not only_rejects_senders
     # An exception needs a priority between this rule and the rule for the local table, which has 0.
     priority = int(options["priority"]) if options["priority"].isdecimal() else 0
     if is_general and priority > 1 and _is_wide(comparison, selected):
@@ -400,7 +413,8 @@ def _is_connected(host: HostNetworkState, route: Route) -> bool:
         return False
     source = route.options.get("src")
     for address in link.addresses:
-        if address.subnet.network == route.destination and source in {None, str(address.value.ip)}:
+        has_usual_source = source is None or source == str(address.value.ip)
+        if address.subnet.network == route.destination and has_usual_source:
             return True
     return False
 
@@ -414,7 +428,8 @@ def _is_normal(comparison: PeerComparison, route: Route) -> bool:
     if _is_connected(host, route):
         return True
     if destination in _MULTICAST:
-        return route.options.get("dev") in {link.name for link, _ in host.cluster_addresses}
+        cluster_interfaces = {link.name for link, _ in host.cluster_addresses}
+        return route.options.get("dev") in cluster_interfaces
     # Of several routes to one destination, the kernel lists the least preferred one last.
     alike = [other for other in host.routing.routes if other.is_plain and other.destination == destination]
     if route is not alike[-1]:
@@ -431,7 +446,8 @@ def _is_only_route_to_peer(comparison: PeerComparison, destination: _Network) ->
     plain = [route.destination for route in host.routing.routes if route.is_plain]
     alternatives = [network for network in plain if 0 < network.prefixlen < destination.prefixlen]
     alternatives += [address.subnet.network for _, address in host.addresses]
-    return any(ip in destination and not _is_in_any(ip, alternatives) for ip in comparison.peer_addresses)
+    covered_peers = [ip for ip in comparison.peer_addresses if ip in destination]
+    return any(not _is_in_any(ip, alternatives) for ip in covered_peers)
 
 
 def _is_in_any(ip: IPv4Address | IPv6Address, networks: Iterable[_Network]) -> bool:
@@ -467,6 +483,12 @@ def _missing_own_routes(host: HostNetworkState) -> list[Route]:
         is_replaced = len(group) == 1 and group[0] not in host.routing.derived
         if not is_replaced:  # Otherwise the replacement is the suspect.
             missing.append(route)
+    return missing + _missing_prefix_routes(host)
+
+
+def _missing_prefix_routes(host: HostNetworkState) -> list[Route]:
+    """Return the routes to the cluster's subnets that a program should have added instead of the kernel."""
+    missing = []
     connected = [route for route in host.routing.routes if _is_connected(host, route)]
     routed = {(route.options["dev"], route.destination) for route in connected}
     for link, address in host.cluster_addresses:
@@ -491,7 +513,8 @@ def _routes_of_peers(comparison: PeerComparison) -> Iterator[Route]:
             destination = route.destination
             # A sender that selects no interface uses the default route for multicast.
             carries_multicast = destination in _MULTICAST or destination.prefixlen == 0
-            if carries_multicast or any(ip in destination for ip in remote_peers):
+            leads_to_remote_peer = any(ip in destination for ip in remote_peers)
+            if carries_multicast or leads_to_remote_peer:
                 by_destination.setdefault(destination, {})[peer.name] = route
     for by_peer in by_destination.values():
         # If all peers are local, the route may be unnecessary, so most peers must have it.
@@ -520,6 +543,9 @@ def _adoptable_routes(
         device = peer.own_names.get(route.options.get("dev", ""))
         if not route.is_plain or not device or route.destination in own_destinations:
             continue
-        if all(_is_in_any(gateway, local_subnets) for gateway in route.gateways):
-            options = {key: route.options[key] for key in ("via", "metric") if key in route.options}
-            yield replace(route, options=options | {"dev": device}, row=host.routing.routes[0].row)
+        reaches_gateways = all(_is_in_any(gateway, local_subnets) for gateway in route.gateways)
+        if reaches_gateways:
+            options = {key: route.options[key] for key in _ADOPTED_OPTIONS if key in route.options}
+            options["dev"] = device
+            # No line shows the missing route, so it cites the first line of the host's own routes.
+            yield replace(route, options=options, row=host.routing.routes[0].row)

@@ -72,7 +72,8 @@ class HostNetworkState:
         for name in names:  # The list grows during the loop.
             for upper in self.links.values():
                 # The "parent" of a veth interface is the other end of the pair.
-                if upper.parent == name and upper.kind != "veth" and upper.name not in names:
+                is_stacked = upper.parent == name and upper.kind != "veth"
+                if is_stacked and upper.name not in names:
                     names.append(upper.name)
         return names
 
@@ -97,8 +98,9 @@ class PeerHost:
             if name in host.links and link.kind == host.links[name].kind:
                 self._pair(link, host.links[name])
         # An interface that has lost its address or its master is now unused.
-        free = [link for link in own.links.values() if link.name not in self.links and own.is_free(link)]
-        free.sort(key=lambda link: not link.is_up)
+        unpaired = [link for link in own.links.values() if link.name not in self.links]
+        free = [link for link in unpaired if own.is_free(link)]
+        free.sort(key=lambda link: not link.is_up)  # The interfaces that are up are paired first.
         self._pair_all(free, host.cluster_links.values())
 
     def _pair_by_subnet(
@@ -109,28 +111,32 @@ class PeerHost:
         """Pair the interfaces whose subnets overlap, if the cluster uses both addresses or neither."""
         for (link, address), (peer_link, peer_address) in product(addresses, peer_addresses):
             value, peer_value = address.value, peer_address.value
-            is_same_use = (value.ip in self._own.expected) == (peer_value.ip in self.host.expected)
+            is_cluster_address = value.ip in self._own.expected
+            is_cluster_address_of_peer = peer_value.ip in self.host.expected
             overlaps = value.ip in peer_value.network or peer_value.ip in value.network
-            if is_same_use and overlaps:
+            if overlaps and is_cluster_address == is_cluster_address_of_peer:
                 self._pair(link, peer_link)
 
-    def _pair(self, link: Link, other: Link) -> None:
+    def _pair(self, link: Link, peer_link: Link) -> None:
         """Pair two interfaces unless one is taken, and then the interfaces below them."""
-        if link.name in self.links or other.name in self.own_names:
+        if link.name in self.links or peer_link.name in self.own_names:
             return
-        self.links[link.name] = other
-        self.own_names[other.name] = link.name
-        if link.kind and link.kind == other.kind:
-            self._pair_all(lower_links(link, self._own.links), lower_links(other, self.host.links))
+        self.links[link.name] = peer_link
+        self.own_names[peer_link.name] = link.name
+        if link.kind and link.kind == peer_link.kind:
+            self._pair_all(lower_links(link, self._own.links), lower_links(peer_link, self.host.links))
 
-    def _pair_all(self, links: Iterable[Link], others: Iterable[Link]) -> None:
+    def _pair_all(self, links: Iterable[Link], peer_links: Iterable[Link]) -> None:
         """Pair interfaces of the same kind, by name if possible and otherwise by position."""
-        same_kind = [(link, other) for link, other in product(links, others) if link.kind == other.kind]
-        for link, other in same_kind:
-            if link.name == other.name:
-                self._pair(link, other)
-        for link, other in same_kind:
-            self._pair(link, other)
+        candidates = []
+        for link, peer_link in product(links, peer_links):
+            if link.kind == peer_link.kind:
+                candidates.append((link, peer_link))
+        for link, peer_link in candidates:
+            if link.name == peer_link.name:
+                self._pair(link, peer_link)
+        for link, peer_link in candidates:  # This skips the interfaces that are already paired.
+            self._pair(link, peer_link)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -192,12 +198,14 @@ class PeerComparison:
         """
         by_host = {**others, self.host.name: own}
         most_common, count = Counter(by_host.values()).most_common(1)[0]
-        if count * 2 > len(by_host):
+        has_majority = count * 2 > len(by_host)
+        if has_majority:
             target = most_common
         elif default in by_host.values():
             target = default
         else:
-            target = by_host[min(by_host)]
+            first_host = min(by_host)
+            target = by_host[first_host]
         for name, value in others.items():
             if value == target:
                 return target, f" ({name} has {target})"

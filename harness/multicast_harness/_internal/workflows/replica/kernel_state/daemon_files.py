@@ -75,8 +75,11 @@ class _DaemonFiles:
     def note(
         self, member: Member, reason: str, line: int = 0, *, is_stand_in: bool = False, **parameters: str
     ) -> None:
-        code = AssumptionCode.REPLICA_STAND_IN if is_stand_in else AssumptionCode.STATE_NOT_RESTORED
-        if not is_stand_in:
+        """Record a stand-in, or else an omission that affects only the daemon which reads the file."""
+        if is_stand_in:
+            code = AssumptionCode.REPLICA_STAND_IN
+        else:
+            code = AssumptionCode.STATE_NOT_RESTORED
             parameters["daemon"] = "keepalived" if member.path == KEEPALIVED else "corosync"
         self.assumptions.append(code.assumption(file=member.name, line=line, reason=reason, **parameters))
 
@@ -91,7 +94,10 @@ class _DaemonFiles:
 def find_source(members: Sequence[Member], path: str) -> Member | None:
     """Return the member from which the document with the given path is derived."""
     if path == AUTHKEY:  # The key is not collected, but this file has its fingerprint.
-        return next((member for member in members if member.item == "commands/node.json"), None)
+        for member in members:
+            if member.item == "commands/node.json":
+                return member
+        return None
     by_path = {member.path: member for member in members}
     if path == COROSYNC and path not in by_path:
         return by_path.get("/etc/pve/corosync.conf")
@@ -114,12 +120,19 @@ def lab_corosync_file(config: ClusterConfig) -> tuple[str, list[Assumption]]:
 
     A configuration of cman or corosync 2 is translated for corosync 3.
     """
-    member = Member(name=config.file_name, opener=io.BytesIO, path=COROSYNC).with_text(corosync_text(config))
+    empty_file = Member(name=config.file_name, opener=io.BytesIO, path=COROSYNC)
+    member = empty_file.with_text(corosync_text(config))
     files = _DaemonFiles(host="", members=[member])
     _read_corosync(files, member, config.major_version)
-    lines = filter(None, files.documents.get(COROSYNC, "").splitlines())
-    omissions = (entry for entry in files.assumptions if entry.code is AssumptionCode.STATE_NOT_RESTORED)
-    return "\n".join(lines) + "\n", [replace(entry, line=0) for entry in omissions]
+    document = files.documents.get(COROSYNC, "")
+    lines = [line for line in document.splitlines() if line]
+    omissions = []
+    for entry in files.assumptions:
+        is_omission = entry.code is AssumptionCode.STATE_NOT_RESTORED
+        if is_omission:
+            # The line numbers refer to the generated text, and not to the user's file.
+            omissions.append(replace(entry, line=0))
+    return "\n".join(lines) + "\n", omissions
 
 
 def resolve_name(hosts: str, name: str) -> dict[int, str]:
@@ -140,7 +153,11 @@ def link_names(corosync: str) -> list[str]:
 
 def _hosts_entries(text: str) -> list[str]:
     """Return the lines of a hosts file without comments and hidden text."""
-    return [re.split(rf"#|{HIDDEN}", line)[0].strip() for line in scrub_hosts(text).splitlines()]
+    entries = []
+    for line in scrub_hosts(text).splitlines():
+        entry, *_ = re.split(rf"#|{HIDDEN}", line)
+        entries.append(entry.strip())
+    return entries
 
 
 def _read_hosts(files: _DaemonFiles) -> None:
@@ -222,7 +239,8 @@ def _format_sections(values_by_section: Mapping[str, Mapping[str, str]]) -> list
 def _is_before_version_3(files: _DaemonFiles, settings: cmap.Cmap, running: str) -> bool:
     """Return whether a host runs corosync 1 or 2. ``running`` is the output of corosync-cmapctl."""
     if version := re.search(r"version '(\d)", files.output("corosync -v")):
-        return version[1] in "12"
+        major_version = version[1]
+        return major_version in {"1", "2"}
     # Version 3 has neither the redundant ring protocol nor these statistics keys.
     return "totem.rrp_mode" in settings or ".pg.mrp." in running
 
@@ -249,11 +267,11 @@ def _allowed_corosync_lines(files: _DaemonFiles, member: Member, text: str) -> l
     The omissions that can matter are recorded in ``files``.
     """
     lines = [line.rstrip() for line in text.split("\n")]
-    kept = [""] * len(lines)
+    allowed_lines = [""] * len(lines)
     open_sections = 0
     for number, name, is_allowed in classify_lines(text):
         line = lines[number - 1]
-        if has_trait(name, HEADER, Trait.OMITTED) or has_trait(*split_key(name), Trait.OMITTED):
+        if _is_always_omitted(name):
             continue
         without_comment = line.partition("#")[0]
         if not is_allowed or HIDDEN in without_comment:
@@ -261,7 +279,7 @@ def _allowed_corosync_lines(files: _DaemonFiles, member: Member, text: str) -> l
                 files.note(member, reason, line=number)
             continue
         if name != "quorum.device.net.tls":  # The replica turns TLS off.
-            kept[number - 1] = line
+            allowed_lines[number - 1] = line
         if "{" in line:
             open_sections += 1
         elif line.strip() == "}":
@@ -270,7 +288,15 @@ def _allowed_corosync_lines(files: _DaemonFiles, member: Member, text: str) -> l
         files.note(
             member, "a section is not closed, so corosync would reject the file; the replica closes it"
         )
-    return kept + ["}"] * open_sections
+    closing_braces = ["}"] * open_sections
+    return allowed_lines + closing_braces
+
+
+def _is_always_omitted(name: str) -> bool:
+    """Return whether a lab leaves out a section or a key of corosync.conf without an assumption."""
+    is_omitted_section = has_trait(name, HEADER, Trait.OMITTED)
+    section, key = split_key(name)
+    return is_omitted_section or has_trait(section, key, Trait.OMITTED)
 
 
 def _why_line_is_omitted(name: str, line: str) -> str:
@@ -289,11 +315,11 @@ def _why_line_is_omitted(name: str, line: str) -> str:
 def without_device(host: HostState) -> HostState:
     """Return a host whose corosync.conf has no quorum device."""
     text = host.documents.get(COROSYNC, "")
-    numbers = {number for number, name, _ in classify_lines(text) if name.startswith("quorum.device")}
-    if not numbers:
+    device_lines = [number for number, name, _ in classify_lines(text) if name.startswith("quorum.device")]
+    if not device_lines:
         return host
     lines = text.split("\n")
-    for number in numbers:
+    for number in device_lines:
         lines[number - 1] = ""
     reason = "the replica has no quorum device, so the device's votes are missing"
     note = AssumptionCode.REPLICA_STAND_IN.assumption(file="replica", reason=reason)
@@ -317,9 +343,10 @@ def _without_version_2_settings(original: Sequence[str], root: sections.Section)
 
 def _changed_keys(settings: cmap.Cmap, running: str, major_version: int) -> Iterable[str]:
     """Return the keys whose values differ in the output of corosync-cmapctl."""
-    file = corosync_settings(((key, entry.value) for key, entry in settings.items()), is_running=False)
-    daemon = corosync_settings(_RUNNING_KEY.findall(running), is_running=True)
-    return unloaded_settings(file, daemon, major_version)
+    file_values = [(key, entry.value) for key, entry in settings.items()]
+    in_file = corosync_settings(file_values, is_running=False)
+    in_daemon = corosync_settings(_RUNNING_KEY.findall(running), is_running=True)
+    return unloaded_settings(in_file, in_daemon, major_version)
 
 
 def _stand_in_key(fingerprint: str) -> str:
@@ -367,11 +394,11 @@ def share_unknown_keys(hosts: Sequence[HostState]) -> list[HostState]:
 def _read_keepalived(files: _DaemonFiles, member: Member) -> None:
     """Rebuild the file from allowed statements, so that keepalived's parser sees no other text."""
     lines = member.text().split("\n")
-    kept: list[list[str]] = [[] for _ in lines]
+    statements_by_line: list[list[str]] = [[] for _ in lines]
     for index, text in _allowed_keepalived_statements(files, member, lines):
-        kept[index].append(text)
+        statements_by_line[index].append(text)
     rebuilt = []
-    for line, statements in zip(lines, kept, strict=True):
+    for line, statements in zip(lines, statements_by_line, strict=True):
         indent = line.removesuffix(line.lstrip(" \t"))
         rebuilt.append((indent + " ".join(statements)).rstrip())
     text = "\n".join(rebuilt)
@@ -438,6 +465,7 @@ def _is_plain_vrrp(statement: str, blocks: Sequence[str | None], *, opens_block:
 
 
 def _note_omitted_statement(files: _DaemonFiles, member: Member, statement: str, line: int) -> None:
+    """Record that a statement of keepalived.conf is not restored, unless it is irrelevant."""
     if _IRRELEVANT_KEYWORD.match(statement):
         return
     effect = "none" if _NOT_ADVERTISING.match(statement) else ""
@@ -453,9 +481,11 @@ def _keepalived_statements(host: str, lines: Sequence[str]) -> Iterator[tuple[in
         if condition := re.match(r"@(\^?)(\S+)", text):
             is_negated = bool(condition[1])
             names_this_host = condition[2] == short_name
-            if names_this_host == is_negated:
+            applies_here = not names_this_host if is_negated else names_this_host
+            if not applies_here:
                 continue
             text = text[condition.end() :]
         for token in _KEEPALIVED_TOKEN.findall(text):
             if token.strip():
-                yield index, " ".join(token.replace('"', "").split())
+                words = token.replace('"', "").split()
+                yield index, " ".join(words)

@@ -78,6 +78,15 @@ class _Qdisc(NamedTuple):
     row: Row
 
 
+class _TrafficClass(NamedTuple):
+    """A class in the output of tc. ``parent`` is another class, or the handle of the qdisc."""
+
+    kind: str
+    class_id: str
+    parent: str
+    options: str
+
+
 def read_entries(recording: Recording, links: Links) -> list[StateEntry]:
     """Return the entries, grouped by the tool that adds them."""
     _note_multicast_entries(recording)
@@ -124,11 +133,12 @@ def _neighbours(recording: Recording, links: Links) -> Iterator[StateEntry]:
                 continue
             mac = entry.options.get("lladdr", "")
             state = "proxy" if "proxy" in entry.options else entry.state
+            is_manual_noarp = state == "NOARP" and not _is_automatic_neighbour(mac, link)
             key = [entry.address, "dev", link.name]
             if state == "proxy":
                 key.insert(0, "proxy")
                 settings = []
-            elif state == "PERMANENT" or (state == "NOARP" and not _is_automatic_neighbour(mac, link)):
+            elif state == "PERMANENT" or is_manual_noarp:
                 settings = ["lladdr", mac] if mac else []
                 settings += ["nud", state.lower()]
             else:
@@ -229,6 +239,7 @@ def _policy_arguments(row: Row) -> str:
 
 
 def _policy_entry(selector: str, options: str, row: Row) -> StateEntry:
+    """Return the entry that adds and deletes an IPsec policy."""
     # The mark and the interface ID identify a policy together with its selector.
     marks = _POLICY_MARK.findall(options)
     key = " ".join([selector, *marks]).split()
@@ -239,6 +250,7 @@ def _policy_entry(selector: str, options: str, row: Row) -> StateEntry:
 
 
 def _tc_arguments(text: str) -> list[str]:
+    """Convert the options that tc prints to the arguments that it accepts."""
     for pattern, replacement in _TC_SYNTAX:
         text = re.sub(pattern, replacement, text)
     return text.split()
@@ -246,8 +258,11 @@ def _tc_arguments(text: str) -> list[str]:
 
 def _qdisc_words(record: Record) -> Iterator[str]:
     """Yield a qdisc with the options that limit traffic. tc prints them in other units in JSON."""
+    kind = text_of(record, "kind")
+    handle = text_of(record, "handle")
+    device = text_of(record, "dev")
     parent = "root" if record.get("root") else f"parent {text_of(record, 'parent')}"
-    yield f"qdisc {text_of(record, 'kind')} {text_of(record, 'handle')} dev {text_of(record, 'dev')} {parent}"
+    yield f"qdisc {kind} {handle} dev {device} {parent}"
     options = child(record, "options")
     for key, value in options.items():
         nested = child(options, key)
@@ -261,13 +276,14 @@ def _qdisc_words(record: Record) -> Iterator[str]:
             # netem groups related values, such as the delay and its jitter, in one object.
             values = nested or {key: value}
             for name, item in values.items():
-                yield _QDISC_NAMES.get(name, "").format(item)
+                template = _QDISC_NAMES.get(name, "")
+                yield template.format(item)
 
 
 def _traffic_control(recording: Recording, links: Links) -> Iterator[StateEntry]:
     """Yield one entry for each tree of qdiscs and classes, and one for the filters of each priority."""
     rows = recording.rows(r"tc(?: -s)? qdisc show")
-    is_complete = rows is not None
+    is_complete = rows is not None  # Only some options can be converted from the JSON listing.
     if rows is None:
         rows = recording.rows(r"tc -j -s qdisc show", "queueing disciplines", _qdisc_words)
     qdiscs = list(_configured_qdiscs(rows or (), links))
@@ -278,7 +294,7 @@ def _traffic_control(recording: Recording, links: Links) -> Iterator[StateEntry]
             unrestored.remove(qdisc)
             add = [command("tc", "qdisc", "add", "dev", device, qdisc.kind)]
             delete = []
-        elif qdisc.parent == "root" and qdisc.kind != "mq":
+        elif qdisc.parent == "root" and qdisc.kind != "mq":  # mq needs an adapter with several queues.
             tree = _pop_qdisc_tree(qdisc, unrestored)
             add = list(_tree_commands(recording, tree))
             delete = [command("tc", "qdisc", "del", "dev", device, "root")]
@@ -294,7 +310,8 @@ def _traffic_control(recording: Recording, links: Links) -> Iterator[StateEntry]
             add=tuple(add),
             delete=tuple(delete),
         )
-        for hook in FILTER_HOOKS.get(qdisc.kind, [""]):
+        hooks = FILTER_HOOKS.get(qdisc.kind, [""])  # The filters of a root qdisc have no hook.
+        for hook in hooks:
             yield from _filters(recording, links, device, hook, qdisc)
     for qdisc in unrestored:
         reason = "the replica does not have this qdisc, because its adapters have one queue"
@@ -335,22 +352,28 @@ def _tree_commands(recording: Recording, tree: Sequence[_Qdisc]) -> Iterator[Lin
 
 def _class_commands(recording: Recording, qdisc: _Qdisc) -> Iterator[LinuxCommand]:
     """Yield the commands that add the classes of a qdisc, each after its parent."""
-    subject = f"the tc classes of {qdisc.device}" if qdisc.kind in {"htb", "hfsc", "drr"} else ""
-    classes = []
-    for row in recording.rows(rf"tc(?: -s)? class show dev {re.escape(qdisc.device)}", subject) or ():
+    classes = list(_read_classes(recording, qdisc))
+    added_ids = [qdisc.handle]
+    for parent in added_ids:  # The list grows during the loop.
+        for tc_class in classes:
+            if tc_class.parent == parent and tc_class.class_id not in added_ids:
+                added_ids.append(tc_class.class_id)
+                place = ("dev", qdisc.device, "parent", parent, "classid", tc_class.class_id)
+                yield command("tc", "class", "add", *place, tc_class.kind, *_tc_arguments(tc_class.options))
+
+
+def _read_classes(recording: Recording, qdisc: _Qdisc) -> Iterator[_TrafficClass]:
+    """Parse the classes of a qdisc. A missing listing is reported only for a qdisc that needs classes."""
+    needs_classes = qdisc.kind in {"htb", "hfsc", "drr"}
+    subject = f"the tc classes of {qdisc.device}" if needs_classes else ""
+    pattern = rf"tc(?: -s)? class show dev {re.escape(qdisc.device)}"
+    for row in recording.rows(pattern, subject) or ():
         match = _CLASS.fullmatch(str(row))
         if match is None:
             continue
         kind, major, minor, parent, options = match.groups()
         if major == qdisc.handle:
-            classes.append((major + minor, parent or qdisc.handle, kind, options))
-    added = [qdisc.handle]
-    for above in added:  # The list grows during the loop.
-        for class_id, parent, kind, options in classes:
-            if parent == above and class_id not in added:
-                added.append(class_id)
-                place = ("dev", qdisc.device, "parent", parent, "classid", class_id)
-                yield command("tc", "class", "add", *place, kind, *_tc_arguments(options))
+            yield _TrafficClass(kind, class_id=major + minor, parent=parent or qdisc.handle, options=options)
 
 
 def _filters(
@@ -368,11 +391,13 @@ def _filters(
         if re.fullmatch(r"(?: fh 8\w\w: ht divisor 1)?", text):
             continue
         arguments = _tc_arguments(text)
-        if any(key == "dev" and value not in links for key, value in pairwise(arguments)):
+        target_devices = [value for key, value in pairwise(arguments) if key == "dev"]
+        if any(target not in links for target in target_devices):
             reason = "the replica has neither this filter nor the interface to which it redirects"
             recording.note(row, reason, interface=device)
             continue
-        attachment = [hook] if hook else ["parent", parent or qdisc.handle]
+        parent = parent or qdisc.handle
+        attachment = [hook] if hook else ["parent", parent]
         place = ["dev", device, *attachment, "protocol", protocol, "pref", priority]
         is_default_chain = not chain.strip("0")
         if not is_default_chain:
@@ -380,7 +405,7 @@ def _filters(
         definition = [*place, *_classifier_words(kind, arguments)]
         add = command("tc", "filter", "add", *definition)
         delete = command("tc", "filter", "del", *place)
-        if delete in entries:
+        if delete in entries:  # An earlier filter has the same priority, so one command deletes both.
             group = entries[delete]
             entries[delete] = replace(group, add=(*group.add, add))
         else:

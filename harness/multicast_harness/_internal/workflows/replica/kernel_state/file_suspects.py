@@ -38,6 +38,7 @@ _PER_NODE = re.compile(
 _IDENTITIES = {"node": ("name", "ring0_addr"), "interface": ("linknumber", "ringnumber")}
 """The keys that tell repeated sections of corosync.conf apart."""
 _VERSION = ("totem", "config_version")
+_SECTION_VALUE = "{"
 PROXMOX_COPY = "/etc/pve/corosync.conf"
 
 
@@ -98,9 +99,11 @@ def _suspect(
     edits = tuple(LineEdit(document=path, line=line, text=text) for line, text in difference.lines.items())
     line, quote = 0, ""
     # The key is a stand-in, and the end of a document can have lines that the file does not have.
-    if path != AUTHKEY and edits[0].line <= len(source.text().splitlines()):
+    can_quote = path != AUTHKEY and edits[0].line <= len(source.text().splitlines())
+    if can_quote:
         line = edits[0].line
-        quote = host.documents[path].split("\n")[line - 1].strip()
+        document_lines = host.documents[path].split("\n")
+        quote = document_lines[line - 1].strip()
     return Suspect(
         host=host.name,
         state_class=StateClass.FILE,
@@ -112,11 +115,14 @@ def _suspect(
     )
 
 
-def _outvoting_peer(own: _Value, others: Mapping[str, _Value]) -> str:
+def _outvoting_peer(host_value: _Value, peer_values: Mapping[str, _Value]) -> str:
     """Return a peer with another value that at least as many nodes have, or "" if there is no such peer."""
-    counts = Counter((own, *others.values()))
-    rivals = [peer for peer, value in others.items() if value != own and counts[value] >= counts[own]]
-    return max(rivals, key=lambda peer: counts[others[peer]], default="")
+    votes = Counter([host_value, *peer_values.values()])
+    votes_by_peer = {}
+    for peer, value in peer_values.items():
+        if value != host_value and votes[value] >= votes[host_value]:
+            votes_by_peer[peer] = votes[value]
+    return max(votes_by_peer, key=lambda peer: votes_by_peer[peer], default="")
 
 
 def _compare_keys(host: HostState, path: str, others: Mapping[str, str]) -> Iterator[_FileDifference]:
@@ -141,20 +147,19 @@ def _compare_hosts(host: HostState, path: str, others: Mapping[str, str]) -> Ite
         peer = _outvoting_peer(address, peer_addresses)
         if not peer:
             continue
-        wanted = peer_addresses[peer]
+        usual_address = peer_addresses[peer]
         if not address:
-            missing.append(f"{wanted} {name}")
+            missing.append(f"{usual_address} {name}")
             continue
         yield _FileDifference(
-            text=f"the address {address} of {name} in {path} ({peer} has {wanted})",
-            action=f"map {name} only to {wanted} in {path}",
-            lines=_remap_name(host.documents[path], name, wanted),
+            text=f"the address {address} of {name} in {path} ({peer} has {usual_address})",
+            action=f"map {name} only to {usual_address} in {path}",
+            lines=_remap_name(host.documents[path], name, usual_address),
         )
     if missing:
         listed = "; ".join(missing)
-        last_line = len(
-            host.documents[path].split("\n")
-        )  # It is empty, because the file ends with a newline.
+        # The entries replace the last line, which is empty because the file ends with a newline.
+        last_line = len(host.documents[path].split("\n"))
         yield _FileDifference(
             text=f"the absence of `{listed}` from {path}",
             action=f"add `{listed}` to {path}",
@@ -191,23 +196,28 @@ def _resolve_on_peers(hosts_files: Mapping[str, str], name: str) -> dict[str, st
 
 
 def _without_name(entry: str, name: str) -> str:
+    """Remove a name from a line of a hosts file. Return an empty line if only the address would remain."""
     words = [word for word in entry.split() if word.lower() != name.lower()]
-    return " ".join(words) if words[1:] else ""
+    return " ".join(words) if len(words) > 1 else ""
 
 
 def _parse_settings(text: str, file: str) -> dict[_Key, _FileSetting]:
-    """Return the settings and sections of a corosync.conf or keepalived.conf by their paths."""
+    """Return the settings and sections of a corosync.conf or keepalived.conf by their paths.
+
+    The settings that differ between the nodes of a healthy cluster are left out.
+    """
     lines = text.split("\n")
     settings = {}
     enclosing: list[tuple[_Key, range]] = []  # The open sections with their lines, the innermost last.
     for index, line in enumerate(lines):
         enclosing = [(section, span) for section, span in enclosing if index in span]
-        if not line.strip() or count_open_braces(line) < 0:
+        closes_section = count_open_braces(line) < 0
+        if not line.strip() or closes_section:
             continue
         indexes = block_range(lines, index)
         block = "\n".join(lines[index : indexes.stop])
         if len(indexes) > 1:
-            name, value = _section_name(line, block), "{"
+            name, value = _section_name(line, block), _SECTION_VALUE
         else:
             name, value = _split_setting(line, file)
         parent: _Key = ()
@@ -216,9 +226,11 @@ def _parse_settings(text: str, file: str) -> dict[_Key, _FileSetting]:
         path = (*parent, name)
         enclosing.append((path, indexes))
         # The first of several sections with one name is kept, and the last of several values.
-        if value != "{" or path not in settings:
+        is_repeated_section = value == _SECTION_VALUE and path in settings
+        is_per_node = _PER_NODE.search(" ".join(path))
+        if not is_repeated_section and not is_per_node:
             settings[path] = _FileSetting(value=value, indexes=indexes, text=block)
-    return {path: setting for path, setting in settings.items() if not _PER_NODE.search(" ".join(path))}
+    return settings
 
 
 def _split_setting(line: str, file: str) -> tuple[str, str]:
@@ -247,7 +259,7 @@ def _compare_corosync(host: HostState, path: str, others: Mapping[str, str]) -> 
     """
     peer_versions = {}
     for peer, text in others.items():
-        peer_versions[peer] = _value_of(_parse_settings(text, path), _VERSION) or ""
+        peer_versions[peer] = _config_version(_parse_settings(text, path))
     for difference in _compare_settings(host, path, others):
         versions = [peer_versions[peer] for peer in difference.peers]
         yield _with_version(difference, host.documents[path], versions)
@@ -258,20 +270,27 @@ def _with_version(
 ) -> _FileDifference:
     """Extend the correction of a corosync.conf, so that it also sets the most common ``peer_versions``."""
     settings = _parse_settings(document, COROSYNC)
-    current = _value_of(settings, _VERSION) or ""
-    wanted = _most_common_version(peer_versions, current)
+    current = _config_version(settings)
+    usual = _most_common_version(peer_versions, current)
     totem = settings.get(("totem",))
-    if wanted == current or totem is None:
+    if usual == current or totem is None:
         return difference
     # A missing version replaces the closing brace, because other additions replace the opening line.
     index = settings[_VERSION].indexes[0] if current else totem.indexes[-1]
-    is_already_edited = index + 1 in difference.lines or "config_version" in difference.action
+    line_number = index + 1
+    is_already_edited = line_number in difference.lines or "config_version" in difference.action
     if is_already_edited:
         return difference
-    new_line = _line_with_version(document.split("\n")[index], current=current, wanted=wanted)
-    action = f"set config_version to {wanted}" if wanted else "remove config_version"
-    lines = {**difference.lines, index + 1: new_line}
+    old_line = document.split("\n")[index]
+    new_line = _line_with_version(old_line, current=current, new=usual)
+    action = f"set config_version to {usual}" if usual else "remove config_version"
+    lines = {**difference.lines, line_number: new_line}
     return replace(difference, action=f"{difference.action}, and {action}", lines=lines)
+
+
+def _config_version(settings: Mapping[_Key, _FileSetting]) -> str:
+    """Return the config_version of a corosync.conf, or an empty string if it has none."""
+    return _value_of(settings, _VERSION) or ""
 
 
 def _most_common_version(versions: Sequence[str], current: str) -> str:
@@ -284,13 +303,13 @@ def _most_common_version(versions: Sequence[str], current: str) -> str:
     return max(versions, key=preference)
 
 
-def _line_with_version(line: str, *, current: str, wanted: str) -> str:
+def _line_with_version(line: str, *, current: str, new: str) -> str:
     """Add, change or remove the config_version at a line. An empty version stands for a missing one."""
     if not current:
-        return f"config_version: {wanted}\n{line}"
-    if not wanted:
+        return f"config_version: {new}\n{line}"
+    if not new:
         return ""
-    return line.replace(current, wanted)
+    return line.replace(current, new)
 
 
 def _value_of(settings: Mapping[_Key, _FileSetting], key: _Key) -> str | None:

@@ -58,7 +58,8 @@ def _cables_by_mac(
                 continue
             adapter = adapters_by_mac[mac]
             guest, _ = adapter
-            if guest != host.name and adapter not in cables and port not in cables:
+            are_both_free = adapter not in cables and port not in cables
+            if guest != host.name and are_both_free:
                 cables |= {adapter: port, port: adapter}
     return cables
 
@@ -78,21 +79,29 @@ def _last_cable(
     adapters: Sequence[_Port], guest_ports: set[_Port], cables: Mapping[_Port, _Port]
 ) -> dict[_Port, _Port]:
     """Return both ends of a further cable, if exactly one guest and one port are still unconnected."""
-    hypervisors = {host for host, _ in cables.keys() & guest_ports}
+    connected_ports = cables.keys() & guest_ports
+    connected_adapters = cables.keys() - guest_ports
+    hypervisors = {host for host, _ in connected_ports}
     # An adapter is taken for that of a guest if a known guest has an adapter of the same name.
-    usual_names = {name for _, name in cables.keys() - guest_ports}
+    usual_names = {name for _, name in connected_adapters}
     free_adapters = []
     for host, name in adapters:
-        if name in usual_names and host not in hypervisors and (host, name) not in cables:
+        may_belong_to_guest = name in usual_names and host not in hypervisors
+        if may_belong_to_guest and (host, name) not in cables:
             free_adapters.append((host, name))
-    free_ports = list(guest_ports - cables.keys())
+    free_ports = list(guest_ports - connected_ports)
     if len(free_adapters) != 1 or len(free_ports) != 1:
         return {}
     adapter, port = free_adapters[0], free_ports[0]
-    is_same_host = adapter[0] == port[0]
-    return {} if is_same_host else {adapter: port, port: adapter}
+    guest, _ = adapter
+    hypervisor, _ = port
+    if guest == hypervisor:
+        return {}
+    return {adapter: port, port: adapter}
 
 
 def _is_guest_port(link: Link) -> bool:
-    is_named = GUEST_INTERFACE.fullmatch(link.name) and not link.name.startswith(_FIREWALL_PORTS)
-    return bool(is_named) and link.kind != "bridge" and not link.routable
+    """Return whether an interface of a hypervisor leads directly to the adapter of a guest."""
+    if not GUEST_INTERFACE.fullmatch(link.name) or link.name.startswith(_FIREWALL_PORTS):
+        return False
+    return link.kind != "bridge" and not link.routable

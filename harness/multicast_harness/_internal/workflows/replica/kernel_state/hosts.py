@@ -89,7 +89,7 @@ class Snapshots:
         guest_cables = find_guests(listings)
         states = []
         for name, recording, links in listings:
-            cables = {adapter: end for (owner, adapter), end in guest_cables.items() if owner == name}
+            cables = _cables_of(name, guest_cables)
             selected_links = select_links(recording, links, guest_ports=cables, has_lacp=has_lacp)
             host = _read_host(name, recording, selected_links)
             _note_unread_firewalls(recording, inputs, name)
@@ -144,6 +144,15 @@ class Snapshots:
         return recorded
 
 
+def _cables_of(host: str, cables: Mapping[tuple[str, str], tuple[str, str]]) -> dict[str, tuple[str, str]]:
+    """Return the far end of each cable that starts at a host, by the name of the host's interface."""
+    far_ends = {}
+    for (owner, interface), far_end in cables.items():
+        if owner == host:
+            far_ends[interface] = far_end
+    return far_ends
+
+
 def _stand_in_record(name: str, stand_in: HostNetworkState, model: HostState) -> RecordedHost:
     """Return a stand-in under the name of its node, with the files of the model and without suspects."""
     no_listings = Recording(name=name, members=())
@@ -173,7 +182,8 @@ def _has_allowed_reset(suspect: Suspect) -> bool:
 def _without_dad(state: HostState, host: HostNetworkState) -> HostState:
     """Disable duplicate address detection first, if the host has or should have an IPv6 address."""
     present = [address.value.ip for _, address in host.addresses]
-    if not any(address.version == 6 for address in (*host.expected, *present)):
+    uses_ipv6 = any(address.version == 6 for address in (*host.expected, *present))
+    if not uses_ipv6:
         return state
     steps = [step for step in dad_steps(host.links) if not _rejection([step.command])]
     return replace(state, steps=(*steps, *state.steps))
@@ -229,11 +239,16 @@ def _ordered_steps(
 
 
 def _note_unrecorded_state(recording: Recording) -> None:
+    """Record one assumption for all classes of state that a snapshot lacks."""
     if not recording.missing:
         return
+    row = Row(words=(), file=recording.name, line=0)
     reason = f"the replica has defaults for the state that was not recorded: {', '.join(recording.missing)}"
-    scope = {} if _ESSENTIAL.intersection(recording.missing) else {"effect": "default"}
-    recording.note(Row(words=(), file=recording.name, line=0), reason, **scope)
+    lacks_essential_state = any(subject in _ESSENTIAL for subject in recording.missing)
+    if lacks_essential_state:
+        recording.note(row, reason)
+    else:
+        recording.note(row, reason, effect="default")
 
 
 def _state(

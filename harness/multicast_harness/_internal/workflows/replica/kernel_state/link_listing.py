@@ -69,7 +69,8 @@ def read_links(recording: Recording) -> dict[str, Link]:
     """Return all interfaces by name. Raises InputFileError if the links or the addresses are unusable."""
     with_addresses = recording.records(LINKS, r"ip(?: -[jds])* addr(?:ess)?(?: show)?") or []
     detailed = recording.records(LINKS, r"ip(?: -[js])* -d(?: -s)* link(?: show)?")
-    detailed = detailed or recording.records(LINKS, r"ip -d addr(?:ess)?(?: show)?")
+    if not detailed:
+        detailed = recording.records(LINKS, r"ip -d addr(?:ess)?(?: show)?")
     links = {}
     for record, row in detailed or ():
         if link := _link(record, row):
@@ -97,8 +98,11 @@ def _unusable_listing(recording: Recording, subject: str) -> InputFileError:
 def _link(record: LinkRecord, row: Row) -> Link | None:
     """Return an interface, or None if its record is damaged or lacks the details of ``ip -d``."""
     mtu = record.general.get("mtu", "")
-    is_valid = re.fullmatch(r"[^\s:@/]{1,15}", record.name) and re.fullmatch(r"[0-9]{1,10}", mtu)
-    if not is_valid or (record.lines and "promiscuity" not in record.general):
+    has_valid_name = re.fullmatch(r"[^\s:@/]{1,15}", record.name)
+    has_valid_mtu = re.fullmatch(r"[0-9]{1,10}", mtu)
+    # The text output shows the promiscuity only among the details. A record from JSON has no lines.
+    lacks_details = bool(record.lines) and "promiscuity" not in record.general
+    if not has_valid_name or not has_valid_mtu or lacks_details:
         return None
     return Link(
         name=record.name,
@@ -117,11 +121,13 @@ def _link(record: LinkRecord, row: Row) -> Link | None:
 
 
 def _addresses(recording: Recording, record: LinkRecord, row: Row) -> Iterator[LinkAddress]:
+    """Yield the addresses of an interface, and record an assumption for each that is unreadable."""
     for address in record.addresses or ():
         peer = ["peer", address.peer] if address.peer else []
         quoted = row.quoting(address.local, *peer, "dev", record.name)
         try:
-            value, subnet = ip_interface(address.local), ip_interface(address.peer or address.local)
+            value = ip_interface(address.local)
+            subnet = ip_interface(address.peer) if address.peer else value
         except ValueError:
             recording.note(quoted, "the replica does not have this unreadable address", interface=record.name)
             continue

@@ -37,6 +37,7 @@ _IDENTITY = {"vlan": "id protocol", "vxlan": "id group dstport", "bond": "mode",
 """The options that must agree between hosts, and that only a new interface can change."""
 _MIN_IPV6_MTU = 1280
 _NO_VLAN = "none"
+_NO_MASTER = ""
 
 
 def identities(comparison: PeerComparison) -> Iterator[SuspectDraft]:
@@ -60,9 +61,10 @@ def identities(comparison: PeerComparison) -> Iterator[SuspectDraft]:
 def _expected_identity(comparison: PeerComparison, link: Link, key: str) -> tuple[str, str]:
     """Return the value that an option of ``ip link add`` should have, and a remark that names a peer."""
     peer_values = {}
-    for name, other in comparison.counterparts(link).items():
-        if other.kind == link.kind and key in other.data and not other.is_stand_in:
-            peer_values[name] = other.data[key]
+    for peer_name, peer_link in comparison.counterparts(link).items():
+        is_comparable = peer_link.kind == link.kind and not peer_link.is_stand_in
+        if is_comparable and key in peer_link.data:
+            peer_values[peer_name] = peer_link.data[key]
     # The name of a VLAN interface usually ends with the intended ID.
     default = link.name.rpartition(".")[2] if key == "id" else CREATION_OPTIONS[link.kind][key]
     return comparison.consensus(link.data[key], peer_values, default)
@@ -92,10 +94,11 @@ def _recreate(host: HostNetworkState, link: Link, **changed: str) -> list[LinuxC
     commands = [command("ip", "link", "del", "dev", link.name)]
     for step in host.steps:
         argv = step.command.argv
+        names_deleted_interface = not deleted_names.isdisjoint(argv)
         is_routing_rule = "rule" in argv[:3]  # A rule outlives the interface that it names.
         if step.command == creation:
             commands.append(create_link(link, host.links, **changed))
-        elif deleted_names.intersection(argv) and not is_routing_rule:
+        elif names_deleted_interface and not is_routing_rule:
             commands.append(step.command)
     return commands
 
@@ -141,8 +144,10 @@ def _copied_commands(peer: PeerHost, interfaces: set[str], ports: set[str]) -> I
     for step in peer.host.steps:
         argv = tuple(peer.own_names.get(word, word) for word in step.command.argv)
         subcommand = argv[1]
-        is_link_setting = subcommand == "link" and "address" not in argv and interfaces.intersection(argv)
-        is_vlan_setting = subcommand == "vlan" and (interfaces | ports).intersection(argv)
+        names_interface = not interfaces.isdisjoint(argv)
+        names_port = not ports.isdisjoint(argv)
+        is_link_setting = subcommand == "link" and names_interface and "address" not in argv
+        is_vlan_setting = subcommand == "vlan" and (names_interface or names_port)
         if is_link_setting or is_vlan_setting:
             yield LinuxCommand(argv)
 
@@ -159,7 +164,8 @@ def duplicate_macs(comparison: PeerComparison) -> Iterator[SuspectDraft]:
         if not other_users:
             continue
         original = _original_mac(host, mac)
-        if not original and all(_original_mac(user, mac) for user in other_users):
+        only_peers_have_changed = not original and all(_original_mac(user, mac) for user in other_users)
+        if only_peers_have_changed:
             continue
         unique = original or _generated_mac(host, mac)
         text = f"the MAC address {mac} of {links[0].name}, which {other_users[0].name} also uses"
@@ -187,10 +193,14 @@ def _generated_mac(host: HostNetworkState, replaced: str) -> str:
 def _original_mac(host: HostNetworkState, mac: str) -> str:
     """Return the address that an interface had before this one, or an empty string if none is known."""
     for link in host.links.values():
-        if link.mac == mac and not is_bond_member(link, host.links):
-            for earlier in (link.general.get("permaddr", ""), *map(embedded_mac, link.addresses)):
-                if earlier not in {"", mac}:
-                    return earlier
+        if link.mac != mac or is_bond_member(link, host.links):
+            continue
+        # The permanent address survives a change, and so does a link-local address that was derived earlier.
+        candidates = [link.general.get("permaddr", "")]
+        candidates += [embedded_mac(address) for address in link.addresses]
+        for candidate in candidates:
+            if candidate and candidate != mac:
+                return candidate
     return ""
 
 
@@ -235,8 +245,10 @@ def _copy_port_vlans(comparison: PeerComparison, port: Link, bridge: Link) -> li
     peer_vlans = [other.vlans for other in comparison.counterparts(port).values() if other.vlans]
     if bridge.vlans is None or not peer_vlans:
         return []
-    deletions = dict.fromkeys(default_vlans(bridge, comparison.links), None)
-    return list(vlan_commands(port, deletions | peer_vlans[0]))
+    # A default VLAN gets the flags None, which deletes it, unless the peer's port has it too.
+    changes: dict[int, str | None] = dict.fromkeys(default_vlans(bridge, comparison.links))
+    changes.update(peer_vlans[0])
+    return list(vlan_commands(port, changes))
 
 
 def _expected_master(comparison: PeerComparison, link: Link) -> str:
@@ -248,13 +260,16 @@ def _expected_master(comparison: PeerComparison, link: Link) -> str:
         # A port of a bridge or a bond cannot use an address of its own, but a member of a VRF can.
         has_foreign_master = link.master and link.master not in host.cluster_links
         if has_foreign_master and links[link.master].kind != "vrf":
-            return ""
-        return link.master if usual else ""
+            return _NO_MASTER
+        # The interface keeps its master only if it has one on most hosts.
+        return link.master if usual else _NO_MASTER
     if usual:
-        return usual if links[usual].kind in MASTER_KINDS else link.master
+        can_have_ports = links[usual].kind in MASTER_KINDS
+        return usual if can_have_ports else link.master
     # Remove a port from the cluster's bridge or bond only if the peers have fewer ports.
-    if link.master in host.cluster_links and _has_more_ports_than_peers(comparison, links[link.master]):
-        return ""
+    is_cluster_port = link.master in host.cluster_links
+    if is_cluster_port and _has_more_ports_than_peers(comparison, links[link.master]):
+        return _NO_MASTER
     return link.master
 
 
@@ -262,14 +277,18 @@ def _usual_master(comparison: PeerComparison, link: Link) -> str:
     """Return the host's name for the master that an interface has on most hosts, or an empty string."""
     peer_masters = {}
     for peer in comparison.peers:
-        other = peer.links.get(link.name)
-        if other is None or other.kind != link.kind:
+        peer_link = peer.links.get(link.name)
+        if peer_link is None or peer_link.kind != link.kind:
             continue
-        # A master without a counterpart is a difference in design, which says nothing about this host.
-        fallback = link.master if other.master else ""
-        peer_masters[peer.name] = peer.own_names.get(other.master, fallback)
+        if peer_link.master in peer.own_names:
+            peer_masters[peer.name] = peer.own_names[peer_link.master]
+        elif peer_link.master:
+            # A master without a counterpart is a difference in design, which says nothing about this host.
+            peer_masters[peer.name] = link.master
+        else:
+            peer_masters[peer.name] = _NO_MASTER
     # In a tie, having a master wins over having none.
-    default = link.master or max(peer_masters.values(), default="")
+    default = link.master or max(peer_masters.values(), default=_NO_MASTER)
     master, _ = comparison.consensus(link.master, peer_masters, default)
     return master
 
@@ -278,10 +297,11 @@ def _has_more_ports_than_peers(comparison: PeerComparison, master: Link) -> bool
     """Return whether every peer has a corresponding bridge or bond, with fewer ports but at least one."""
     port_count = len(lower_links(master, comparison.links))
     for peer in comparison.peers:
-        other = peer.links.get(master.name)
-        if other is None or other.kind != master.kind:
+        peer_master = peer.links.get(master.name)
+        if peer_master is None or peer_master.kind != master.kind:
             return False
-        if not 0 < len(lower_links(other, peer.host.links)) < port_count:
+        peer_port_count = len(lower_links(peer_master, peer.host.links))
+        if not 0 < peer_port_count < port_count:
             return False
     return True
 
@@ -305,12 +325,13 @@ def _move(link: Link, old: Link | None, new: Link | None) -> list[LinuxCommand]:
 def mtus(comparison: PeerComparison) -> Iterator[SuspectDraft]:
     """Yield the MTUs that differ. Interfaces that have inherited an MTU from each other form one suspect."""
     links = comparison.links
-    targets, remarks = {}, {}
+    targets: dict[str, str] = {}
+    remarks: dict[str, str] = {}
     for link in links.values():
         targets[link.name], remarks[link.name] = _expected_mtu(comparison, link)
     differing = [link for link in bottom_up(links) if targets[link.name] != str(link.mtu)]
     for group in _group_by_inheritance(differing, links, targets):
-        changed = []
+        changed = []  # A bond sets the MTU of its members, so they need no command.
         for link in differing:
             follows_bond = is_bond_member(link, links) and link.master in group
             if link.name in group and not follows_bond:
@@ -345,9 +366,15 @@ def _group_by_inheritance(differing: list[Link], links: Links, targets: dict[str
         for lower in lower_links(link, links):
             if lower.mtu == link.mtu and targets[lower.name] == targets[link.name]:
                 inherited_from.add(lower.name)
-        joined = [group for group in groups if group & inherited_from]
-        groups = [group for group in groups if group not in joined]
-        groups.append({link.name}.union(*joined))
+        # The interface merges the groups of all interfaces from which it has inherited its MTU.
+        merged = {link.name}
+        unrelated = []
+        for group in groups:
+            if group.isdisjoint(inherited_from):
+                unrelated.append(group)
+            else:
+                merged |= group
+        groups = [*unrelated, merged]
     return groups
 
 
@@ -388,7 +415,8 @@ def link_states(comparison: PeerComparison) -> Iterator[SuspectDraft]:
         peer_carriers = ["LOWER_UP" in other.flags for other in comparison.counterparts(link).values()]
         # An unused interface is probably a spare, unless it works on most peers.
         works_on_most_peers = sum(peer_carriers) * 2 > len(peer_carriers)
-        if link.name != "lo" and host.is_free(link) and not works_on_most_peers:
+        is_unused = link.name != "lo" and host.is_free(link)
+        if is_unused and not works_on_most_peers:
             continue
         yield _wrong_state(host, link, is_shared=not all(peer_carriers))
 
@@ -409,7 +437,7 @@ def _wrong_state(host: HostNetworkState, link: Link, *, is_shared: bool) -> Susp
         commands=[set_link(link, "up")],
         undo=[set_link(link, "down")],
         is_shared=is_shared,
-        blocks=list(product(host.above(link), (4, 6))),
+        blocks=list(product(host.above(link), (4, 6))),  # Each interface loses both IP versions.
     )
 
 
@@ -422,18 +450,26 @@ def vlans(comparison: PeerComparison) -> Iterator[SuspectDraft]:
         changes = _expected_vlans(comparison, link, current)
         for add in vlan_commands(link, changes):
             ids_text, ids = _added_vlans(add)
-            new_flags = changes[ids[0]]  # All VLANs of one command get the same flags.
-            old_flags = {vlan: current.get(vlan) for vlan in ids}
-            if "pvid" in new_flags:  # An interface has only one PVID, so the undo restores the old one.
-                old_flags |= {vlan: flags for vlan, flags in current.items() if "pvid" in flags}
-            problem = "flags of" if ids[0] in current else "missing"
+            first_id = ids[0]
+            new_flags = changes[first_id]  # All VLANs of one command get the same flags.
+            problem = "flags of" if first_id in current else "missing"
+            expected = new_flags or "tagged"
             yield SuspectDraft(
                 state_class=StateClass.BRIDGE,
-                text=f"the {problem} VLAN {ids_text} on {link.name} (expected: {new_flags or 'tagged'})",
+                text=f"the {problem} VLAN {ids_text} on {link.name} (expected: {expected})",
                 row=link.vlan_row,
                 commands=[add],
-                undo=list(vlan_commands(link, old_flags)),
+                undo=_undo_vlans(link, current, ids, sets_pvid="pvid" in new_flags),
             )
+
+
+def _undo_vlans(link: Link, current: dict[int, str], ids: range, *, sets_pvid: bool) -> list[LinuxCommand]:
+    """Return the commands that give some VLANs their ``current`` flags again, or delete the added ones."""
+    old_flags = {vlan: current.get(vlan) for vlan in ids}
+    if sets_pvid:  # An interface has only one PVID, so the old one must be restored too.
+        old_pvid = {vlan: flags for vlan, flags in current.items() if "pvid" in flags}
+        old_flags.update(old_pvid)
+    return list(vlan_commands(link, old_flags))
 
 
 def _added_vlans(add: LinuxCommand) -> tuple[str, range]:
@@ -446,25 +482,30 @@ def _added_vlans(add: LinuxCommand) -> tuple[str, range]:
 
 def _expected_vlans(comparison: PeerComparison, link: Link, current: dict[int, str]) -> dict[int, str]:
     """Return the VLANs to add or to change. An additional VLAN is harmless unless it displaces the PVID."""
-    counterparts = comparison.counterparts(link).items()
-    tables = {name: other.vlans for name, other in counterparts if other.vlans is not None}
-    if not tables:
+    vlans_by_peer = {}
+    for peer_name, peer_link in comparison.counterparts(link).items():
+        if peer_link.vlans is not None:
+            vlans_by_peer[peer_name] = peer_link.vlans
+    if not vlans_by_peer:
         return _vlans_without_peers(link, comparison.links, current)
-    default = default_vlans(link, comparison.links)
+
     differing: set[int] = set()
-    for table in tables.values():
-        differing.update(vlan for vlan, flags in table.items() if current.get(vlan) != flags)
+    for peer_vlans in vlans_by_peer.values():
+        differing.update(vlan for vlan, flags in peer_vlans.items() if current.get(vlan) != flags)
+    default = default_vlans(link, comparison.links)
     changes = {}
     for vlan in differing:
-        peer_flags = {name: table.get(vlan, _NO_VLAN) for name, table in tables.items()}
+        current_flags = current.get(vlan, _NO_VLAN)
+        peer_flags = {name: peer_vlans.get(vlan, _NO_VLAN) for name, peer_vlans in vlans_by_peer.items()}
         # In a tie, an existing VLAN gets its default flags, and a missing VLAN is added.
         if vlan in current:
-            usual = default.get(vlan, "")
+            tie_breaker = default.get(vlan, "")
         else:
-            usual = next(flags for flags in peer_flags.values() if flags != _NO_VLAN)
-        wanted, _ = comparison.consensus(current.get(vlan, _NO_VLAN), peer_flags, usual)
-        if wanted not in {_NO_VLAN, current.get(vlan)}:
-            changes[vlan] = wanted
+            flags_in_use = [flags for flags in peer_flags.values() if flags != _NO_VLAN]
+            tie_breaker = flags_in_use[0]
+        usual_flags, _ = comparison.consensus(current_flags, peer_flags, tie_breaker)
+        if usual_flags not in {_NO_VLAN, current_flags}:
+            changes[vlan] = usual_flags
     return changes
 
 
@@ -476,7 +517,8 @@ def _vlans_without_peers(link: Link, links: Links, current: dict[int, str]) -> d
         vlan = upper.data.get("id", "")
         is_vlan_id = vlan.isdecimal() and len(vlan) < 5
         if upper.parent == bridge and is_vlan_id and int(vlan) not in current:
-            needed[int(vlan)] = ""
-    if not any("pvid" in flags for flags in current.values()):
+            needed[int(vlan)] = ""  # A VLAN without flags is tagged.
+    has_pvid = any("pvid" in flags for flags in current.values())
+    if not has_pvid:
         needed |= default_vlans(link, links)
     return needed

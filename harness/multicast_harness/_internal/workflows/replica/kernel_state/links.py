@@ -71,6 +71,7 @@ _IRRELEVANT_DATA = re.compile(
 )
 _OTHER_DEFAULTS = {"reserved_bits": "0xf7ffffff000000ff"}
 """The options that a replica cannot set, and whose default is neither 0 nor off."""
+_UNIVERSAL_LOCAL_BIT = 0x02
 _ADDRESS_KEYS = ("brd", "metric", "noprefixroute", "autojoin")
 _KNOWN_ADDRESS_KEYS = re.compile(
     "|".join([*ADDRESS_FLAGS, *_ADDRESS_KEYS, "scope|proto|label|valid_lft|preferred_lft"])
@@ -110,7 +111,8 @@ def _needed_links(links: Links, guest_ports: Collection[str]) -> dict[str, Link]
     needed = {}
     for name, link in links.items():
         is_in_use = link.routable or name in parents or name in guest_paths
-        if is_in_use or (_is_supported_or_port(link, links) and not _is_guest(link, links)):
+        is_ordinary = _is_supported_or_port(link, links) and not _is_guest(link, links)
+        if is_in_use or is_ordinary:
             needed[name] = link
     return needed
 
@@ -127,7 +129,8 @@ def _is_supported_or_port(link: Link, links: Links) -> bool:
     """Return False for an interface that needs no stand-in while it is unused, such as sit0."""
     if link.kind in {*CREATION_OPTIONS, "team"}:
         return True
-    if not link.kind and (link.mac or link.name == "lo"):
+    is_ethernet_or_loopback = bool(link.mac) or link.name == "lo"
+    if not link.kind and is_ethernet_or_loopback:
         return True
     return link.master in links and links[link.master].kind in MASTER_KINDS
 
@@ -159,7 +162,8 @@ def _is_guest(link: Link, links: Links) -> bool:
 def _replace_unsupported(recording: Recording, link: Link, links: Links) -> None:
     """Turn an interface that a lab cannot create into a stand-in, and record the difference."""
     row = link.quote(link.kind)
-    if link.kind == "team" or (link.kind == "bond" and link.data.get("mode") == "802.3ad"):
+    is_lacp_bond = link.kind == "bond" and link.data.get("mode") == "802.3ad"
+    if link.kind == "team" or is_lacp_bond:
         reason = "an active-backup bond stands in for this aggregate, so LACP is not reproduced"
         recording.note(row, reason, effect="none")
         _turn_into_backup_bond(link)
@@ -212,10 +216,8 @@ def _note_omissions(recording: Recording, link: Link) -> None:
     """Record the settings of an interface and of its addresses that the replica does not restore."""
     restored = {*CREATION_OPTIONS.get(link.kind, ()), *_KIND_OPTIONS.get(link.kind, ())}
     recording.note_unknown(link.row, link.general, _IRRELEVANT_GENERAL, interface=link.name)
-    for options, known in ((link.data, restored), (link.port, _PORT_OPTIONS)):
-        unrestored = {key: value for key, value in options.items() if key not in known}
-        unknown = {key: value for key, value in unrestored.items() if value != _OTHER_DEFAULTS.get(key)}
-        recording.note_unknown(link.row, unknown, _IRRELEVANT_DATA, interface=link.name)
+    for unrestored in (_unrestored(link.data, restored), _unrestored(link.port, _PORT_OPTIONS)):
+        recording.note_unknown(link.row, unrestored, _IRRELEVANT_DATA, interface=link.name)
     for address in link.addresses:
         recording.note_unknown(address.row, address.options, _KNOWN_ADDRESS_KEYS, interface=link.name)
     is_running = link.is_up and "LOWER_UP" in link.flags
@@ -224,10 +226,24 @@ def _note_omissions(recording: Recording, link: Link) -> None:
         recording.note(link.quote("stp_state", link.data["stp_state"]), reason, effect="none")
 
 
+def _unrestored(options: Mapping[str, str], restored_keys: Collection[str]) -> dict[str, str]:
+    """Return the options that the replica does not set, except those that have their known default."""
+    unrestored = {}
+    for key, value in options.items():
+        has_default = value == _OTHER_DEFAULTS.get(key)
+        if key not in restored_keys and not has_default:
+            unrestored[key] = value
+    return unrestored
+
+
 def lower_links(link: Link, links: Links) -> list[Link]:
     """Return the parent and the ports of an interface."""
-    parent = [links[link.parent]] if link.parent and link.kind != "veth" else []
-    return parent + [port for port in links.values() if port.master == link.name and link.kind != "vrf"]
+    lower = []
+    if link.parent and link.kind != "veth":  # The "parent" of a veth interface is the other end of the pair.
+        lower.append(links[link.parent])
+    if link.kind != "vrf":  # A VRF only selects the routing table of its members.
+        lower += [port for port in links.values() if port.master == link.name]
+    return lower
 
 
 def stack(link: Link, links: Links) -> list[Link]:
@@ -403,7 +419,8 @@ def activation_steps(links: Links) -> Iterator[RestoreStep]:
             yield link.row.step(set_link(link, "up"))
     for link in links.values():
         # A bond brings its members up, and a parent its VLANs.
-        if not link.is_up and (is_bond_member(link, links) or link.kind == "vlan"):
+        comes_up_implicitly = is_bond_member(link, links) or link.kind == "vlan"
+        if comes_up_implicitly and not link.is_up:
             yield link.row.step(set_link(link, "down"))
     for link in links.values():
         yield from _address_steps(link)
@@ -437,7 +454,9 @@ def embedded_mac(address: LinkAddress) -> str:
     identifier = address.value.packed[8:]
     if identifier[3:5] != b"\xff\xfe":
         return ""
-    return bytes([identifier[0] ^ 2, *identifier[1:3], *identifier[5:]]).hex(":")
+    mac = bytearray(identifier[:3] + identifier[5:])
+    mac[0] ^= _UNIVERSAL_LOCAL_BIT
+    return mac.hex(":")
 
 
 def add_address(address: LinkAddress, *extra: str, verb: str = "add") -> LinuxCommand:
@@ -454,14 +473,17 @@ def default_vlans(link: Link, links: Links) -> dict[int, str]:
     """Return the VLANs that a bridge or a new port of a bridge has by default."""
     bridge = link if link.kind == "bridge" else links[link.master]
     pvid = bridge.data.get("vlan_default_pvid", "1")
-    return {int(pvid): "pvid untagged"} if re.fullmatch(r"[1-9][0-9]{0,3}", pvid) else {}
+    if not re.fullmatch(r"[1-9][0-9]{0,3}", pvid):  # The value 0 turns the default VLAN off.
+        return {}
+    return {int(pvid): "pvid untagged"}
 
 
 def vlan_commands(link: Link, changes: Mapping[int, str | None]) -> Iterator[LinuxCommand]:
     """Yield the commands that give VLANs the specified flags, or delete them if the flags are None."""
     ranges: list[list[int]] = []  # Each holds consecutive IDs with equal flags.
     for vlan in sorted(changes):
-        if vlan - 1 in changes and changes[vlan - 1] == changes[vlan]:
+        continues_range = vlan - 1 in changes and changes[vlan - 1] == changes[vlan]
+        if continues_range:
             ranges[-1].append(vlan)
         else:
             ranges.append([vlan])
@@ -485,7 +507,8 @@ def vlan_steps(links: Links) -> Iterator[RestoreStep]:
         default = default_vlans(link, links)
         changes = {}
         for vlan in default | link.vlans:
-            flags = link.vlans.get(vlan)
+            flags = link.vlans.get(vlan)  # None deletes a default VLAN that the host does not have.
             if flags != default.get(vlan):
                 changes[vlan] = flags
-        yield from map(link.vlan_row.step, vlan_commands(link, changes))
+        for vlan_command in vlan_commands(link, changes):
+            yield link.vlan_row.step(vlan_command)

@@ -131,11 +131,12 @@ class Recording:
             return list(_text_rows(content, member.name))
         if content is None or convert is None:
             return None
-        return [
-            Row(words=_words(" ".join(convert(record))), file=member.name, line=1)
-            for record in content
-            if record
-        ]
+        rows = []
+        for record in content:
+            if record:
+                text = " ".join(convert(record))
+                rows.append(Row(words=_words(text), file=member.name, line=1))
+        return rows
 
     def records(
         self, listing: Listing[_I], pattern: str, subject: str = "", *, title: str = ""
@@ -147,20 +148,20 @@ class Recording:
         return self._first(pattern, subject, lambda member: self._parse(member, listing, title))
 
     def _parse(self, member: Member, listing: Listing[_I], title: str) -> list[tuple[_I, Row]] | None:
+        """Parse the text or the JSON of one listing. Return None if it is corrupt."""
         content = self._content(member)
         if content is None:
             return None
         if isinstance(content, str):
             return self._parse_text(content, member.name, listing, title)
-        return [
-            (item, Row(words=_words(str(item)), file=member.name, line=1))
-            for item in listing.from_json(content)
-        ]
+        return [_with_row(item, member.name, line=1) for item in listing.from_json(content)]
 
     def _parse_text(self, content: str, file: str, listing: Listing[_I], title: str) -> list[tuple[_I, Row]]:
+        """Parse the text of a listing, and record an assumption for each line that no item covers."""
         lines = []
         for number, raw_line in enumerate(content.split("\n"), 1):
-            if text := replace_unprintable(raw_line.expandtabs().rstrip()):
+            text = replace_unprintable(raw_line.expandtabs().rstrip())
+            if text:
                 lines.append(Line(number=number, text=text))
         items = listing.from_text(lines)
         understood: set[int] = set()
@@ -170,7 +171,7 @@ class Recording:
             if line.number not in understood and not re.fullmatch(title, line.text):
                 row = Row(words=_words(line.text)[:_MAX_UNREADABLE_WORDS], file=file, line=line.number)
                 self.note(row, "the replica does not have the state in this unreadable line")
-        return [(item, Row(words=_words(str(item)), file=file, line=item.lines[0].number)) for item in items]
+        return [_with_row(item, file, line=item.lines[0].number) for item in items]
 
     def _first(self, pattern: str, subject: str, read: Callable[[Member], _T | None]) -> _T | None:
         """Read the first usable listing that matches. Without one, record the ``subject`` as missing."""
@@ -186,7 +187,8 @@ class Recording:
     def _content(self, member: Member) -> str | list[Record] | None:
         """Return the text or the JSON objects of an output. Return None if it is corrupt."""
         try:
-            if " -j " not in member.command:
+            is_json = " -j " in member.command
+            if not is_json:
                 return member.text()
             objects = json.loads(member.text())
             if isinstance(objects, list) and all(isinstance(item, dict) for item in objects):
@@ -200,8 +202,15 @@ class Recording:
         return None
 
 
+def _with_row(item: _I, file: str, line: int) -> tuple[_I, Row]:
+    """Return an item together with a row that quotes it."""
+    return item, Row(words=_words(str(item)), file=file, line=line)
+
+
 def _words(text: str) -> tuple[str, ...]:
-    return tuple(replace_unprintable(" ".join(text.split())).split())
+    """Split a text into printable words."""
+    single_spaced = " ".join(text.split())  # Without tabs and newlines, most texts need no replacement.
+    return tuple(replace_unprintable(single_spaced).split())
 
 
 def _text_rows(text: str, file: str) -> Iterator[Row]:
@@ -217,8 +226,11 @@ def option_words(options: Mapping[str, str], keys: Iterable[str], flags: Collect
     """Return the arguments for those of the keys that are among the options."""
     words = []
     for key in keys:
-        if key in options:
-            words += [key] if key in flags else [key, options[key]]
+        if key not in options:
+            continue
+        words.append(key)
+        if key not in flags:  # A flag has no value.
+            words.append(options[key])
     return words
 
 

@@ -145,6 +145,11 @@ def changes_to(device: str, changes: Iterable[HostChange]) -> list[DeviceChange]
     return [change for name, change in changes if name == device]
 
 
+def rules_in_same_table(rule: RuleLine, listing: Iterable[RuleLine]) -> list[RuleLine]:
+    """Return the rules and policies of a listing that belong to the table of a rule."""
+    return [line for line in listing if line.family == rule.family and line.table == rule.table]
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class HostState:
     """The state of a host.

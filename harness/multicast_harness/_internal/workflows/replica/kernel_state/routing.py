@@ -8,7 +8,7 @@ routes, and the derived routes that the host lacks are deleted.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, ip_network
 
@@ -34,6 +34,8 @@ from multicast_harness._internal.workflows.replica.kernel_state.model import Res
 
 _SELECTORS = ("from", "tos", "via", "dev", "table", "metric")
 _ATTRIBUTES = ("proto", "scope", "src", "onlink", "mtu", "advmss", "hoplimit")
+_RESTRICTIONS = frozenset({"table", "tos", "from", "hoplimit", "mtu"})
+"""The options with which a route applies only to some packets, or limits them."""
 _KNOWN_ROUTE_KEYS = re.compile(
     "|".join([*_SELECTORS, *_ATTRIBUTES, *ROUTE_STATES, "pref|expires|error|nhid|realms?"])
     + "|window|rtt|rttvar|rto_min|ssthresh|cwnd|init[cr]wnd|reordering|quickack|congctl|features"
@@ -64,7 +66,8 @@ class Route:
     @property
     def key(self) -> tuple[object, ...]:
         """The fields that routes have in common if only their order decides between them."""
-        return (self.destination, *map(self.options.get, ("table", "metric", "tos", "from")))
+        selectors = [self.options.get(name) for name in ("table", "metric", "tos", "from")]
+        return (self.destination, *selectors)
 
     @property
     def gateways(self) -> list[IPv4Address | IPv6Address]:
@@ -81,12 +84,14 @@ class Route:
     @property
     def is_plain(self) -> bool:
         """Whether the route is a unicast route in the main table that does not restrict packets."""
-        return self.type == "unicast" and not {"table", "tos", "from", "hoplimit", "mtu"} & set(self.options)
+        return self.type == "unicast" and _RESTRICTIONS.isdisjoint(self.options)
 
     def command(self, verb: str, *extra: str) -> LinuxCommand:
         """Return an ``ip route`` command. A deletion contains only the options that identify the route."""
         keys = _SELECTORS if verb == "del" else _SELECTORS + _ATTRIBUTES
-        words = " ".join(option_words(self.options, keys, ROUTE_SYNTAX.flags)).split()
+        words = []
+        for word in option_words(self.options, keys, ROUTE_SYNTAX.flags):
+            words += word.split()  # A value can have several words, such as "inet6 fe80::1".
         target = [] if self.type == "unicast" else [self.type]
         target.append(str(self.destination) if self.destination.prefixlen else "default")
         return command(*_ip(self.destination.version), "route", verb, *target, *words, *extra, *self.nexthops)
@@ -202,7 +207,8 @@ def _route(
         return None
 
     scope = {"destination": str(destination), "table": options.get("table", "main")}
-    devices = {hop["dev"] for hop in (options, *record.nexthops) if "dev" in hop}
+    hops = (options, *record.nexthops)
+    devices = {hop["dev"] for hop in hops if "dev" in hop}
     if not devices.issubset(links):
         if destination != _IPV6_MULTICAST:
             recording.note(row, "the replica has neither this route nor its interface", **scope)
@@ -210,8 +216,9 @@ def _route(
     recording.note_unknown(row.quoting(record.destination), options, _KNOWN_ROUTE_KEYS, **scope)
     if not _PROTOCOLS.fullmatch(options.get("proto", "boot")):  # The lab's machine may not know the name.
         del options["proto"]
-    kept = {key: options[key] for key in _SELECTORS + _ATTRIBUTES if key in options}
-    return Route(type=kind, destination=destination, options=kept, nexthops=_nexthop_words(record), row=row)
+    restored = {key: options[key] for key in _SELECTORS + _ATTRIBUTES if key in options}
+    nexthops = _nexthop_words(record)
+    return Route(type=kind, destination=destination, options=restored, nexthops=nexthops, row=row)
 
 
 def _normalise_route(
@@ -253,9 +260,11 @@ def _is_automatic(kind: str, destination: IPv4Network | IPv6Network, options: di
     """Return whether the kernel creates a route that is not compared with the addresses."""
     if options.get("table") == "unspec" or "cache" in options:
         return True
-    is_local = destination.is_loopback or (destination.version == 6 and destination.is_link_local)
-    is_kernel = options.get("proto") == "kernel"
-    return is_kernel and (is_local or kind in {"broadcast", "anycast"} or options.get("dev") == "lo")
+    if options.get("proto") != "kernel":
+        return False
+    is_loopback = destination.is_loopback or options.get("dev") == "lo"
+    is_ipv6_link_local = destination.version == 6 and destination.is_link_local
+    return is_loopback or is_ipv6_link_local or kind in {"broadcast", "anycast"}
 
 
 def _derived_routes(link: Link, links: Links, row: Row) -> list[Route]:
@@ -334,7 +343,8 @@ def route_groups(routing: Routing) -> dict[tuple[object, ...], list[Route]]:
 def routing_steps(routing: Routing) -> Iterator[RestoreStep]:
     """Yield the steps that restore the routes in their recorded order, and then the rules."""
     groups = route_groups(routing)
-    # A gateway must be reachable when its route is added, even if the host has lost the route to it since.
+    # The removals follow the additions. A gateway must be reachable when its route is added, even if the
+    # host has lost the route to it since.
     removals = []
     for route in routing.deleted:
         group = groups.get(route.key, [])
@@ -346,13 +356,14 @@ def routing_steps(routing: Routing) -> Iterator[RestoreStep]:
         else:
             removals.append(route.row.step(route.command("del", "proto", "kernel")))
     steps: list[RestoreStep] = []
-    for group in sorted(groups.values(), key=_uses_gateway):
+    for group in sorted(groups.values(), key=_uses_gateway):  # The routes without a gateway come first.
         steps += _group_steps(group, routing.derived)
     steps += removals
     steps += [rule.row.step(rule.delete[0]) for rule in routing.deleted_rules]
     steps += [rule.row.step(rule.add[0]) for rule in routing.rules]
     # Each address family needs a process of its own. An IPv4 route can have an IPv6 gateway.
-    return iter(sorted(steps, key=lambda step: "-6" in step.command.argv))
+    ipv4_first = sorted(steps, key=lambda step: "-6" in step.command.argv)
+    return iter(ipv4_first)
 
 
 def _uses_gateway(group: list[Route]) -> bool:
@@ -368,7 +379,7 @@ def _group_steps(group: list[Route], derived: list[Route]) -> Iterator[RestoreSt
     for route in reversed(before_anchor):
         yield route.row.step(route.command("prepend"))
     in_kernel_order = [route for route in derived if route in group]
-    if from_anchor == in_kernel_order:
+    if from_anchor == in_kernel_order:  # The kernel creates the remaining routes in the right order.
         return
     first, *others = from_anchor
     if first not in derived:
@@ -380,6 +391,7 @@ def _group_steps(group: list[Route], derived: list[Route]) -> Iterator[RestoreSt
 
 
 def _rule(version: int, priority: str, options: dict[str, str], row: Row) -> StateEntry:
+    """Return the entry that adds and deletes a routing rule."""
     words = ["priority", priority, *option_words(options, _RULE_KEYS, RULE_SYNTAX.flags)]
     add = command(*_ip(version), "rule", "add", *words)
     delete = command(*_ip(version), "rule", "del", *words)
@@ -397,19 +409,27 @@ def _read_rules(recording: Recording, routing: Routing, version: int, subject: s
     rules = []
     for record, row in records:
         options = record.options
-        # The kernel adds the rule for VRFs by itself.
-        if "l3mdev" not in options:
-            recording.note_unknown(row.quoting(*row.words[:1]), options, _KNOWN_RULE_KEYS)
-            if "lookup" in options:
-                options["lookup"] = _table_number(recording, routing, options["lookup"], row)
-            rules.append(_rule(version, record.priority, options, row))
+        if "l3mdev" in options:  # The kernel adds the rule for VRFs by itself.
+            continue
+        only_priority = row.quoting(*row.words[:1])
+        recording.note_unknown(only_priority, options, _KNOWN_RULE_KEYS)
+        if "lookup" in options:
+            options["lookup"] = _table_number(recording, routing, options["lookup"], row)
+        rules.append(_rule(version, record.priority, options, row))
     _, first_row = records[0]
+    _store_rules(routing, rules, version, first_row)
+
+
+def _store_rules(routing: Routing, rules: Sequence[StateEntry], version: int, first_row: Row) -> None:
+    """Store the recorded rules other than the default rules, and the default rules that are missing."""
+    additional = list(rules)
     for priority, table in _DEFAULT_RULES.items():
         default_row = first_row.quoting(f"{priority}:", "from", "all", "lookup", table)
         default = _rule(version, priority, {"from": "all", "lookup": table}, default_row)
-        recorded = [rule for rule in rules if rule.add == default.add]
+        recorded = [rule for rule in additional if rule.add == default.add]
+        is_expected = version == 4 or table != "default"  # IPv6 has no rule for the table "default".
         if recorded:
-            rules.remove(recorded[0])  # A new namespace already has this rule.
-        elif version == 4 or table != "default":  # IPv6 has no rule for the table "default".
+            additional.remove(recorded[0])  # A new namespace already has this rule.
+        elif is_expected:
             routing.deleted_rules.append(default)
-    routing.rules += rules
+    routing.rules += additional

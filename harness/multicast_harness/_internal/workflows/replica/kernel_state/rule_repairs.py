@@ -20,7 +20,12 @@ from multicast_harness._internal.site.openings import (
     ChainAddress,
     Opening,
 )
-from multicast_harness._internal.workflows.replica.kernel_state.model import DeviceChange, Exemption, LineEdit
+from multicast_harness._internal.workflows.replica.kernel_state.model import (
+    DeviceChange,
+    Exemption,
+    LineEdit,
+    rules_in_same_table,
+)
 
 _INBOUND_HOOKS = frozenset({"ingress", "brouting", "prerouting", "input"})
 _OUTBOUND_HOOKS = frozenset({"output", "postrouting", "egress"})
@@ -70,8 +75,8 @@ class BlockingRule:
 def repair_rule(culprit: BlockingRule, paths: Sequence[Path]) -> list[DeviceChange]:
     """Return the changes that could let the paths pass a rule or policy, the narrowest first."""
     rule = culprit.rule
-    table = [other for other in culprit.listing if (other.family, other.table) == (rule.family, rule.table)]
-    chain = [other for other in table if other.chain == rule.chain and other.is_rule]
+    table = rules_in_same_table(rule, culprit.listing)
+    chain = [line for line in table if line.chain == rule.chain and line.is_rule]
     versions = _VERSIONS.get(rule.family, {4, 6})
     family_paths = [path for path in paths if path.source.version in versions]
     repairs = [*_insertions(culprit, table, chain, family_paths), _remove(culprit, chain)]
@@ -114,14 +119,17 @@ def _owning_tool(rule: RuleLine, table: Sequence[RuleLine]) -> str:
 
     A sosreport lists such tables in this way. iptables would misread or reject a rule that nft added.
     """
-    has_builtin_chains = all(other.chain == other.hook.upper() for other in table if other.hook)
-    if rule.tool == "nft" and rule.family in _IPTABLES and rule.table in _TABLES and has_builtin_chains:
+    has_iptables_name = rule.family in _IPTABLES and rule.table in _TABLES
+    # iptables names each base chain after its hook, such as INPUT.
+    has_builtin_chains = all(line.chain == line.hook.upper() for line in table if line.hook)
+    if rule.tool == "nft" and has_iptables_name and has_builtin_chains:
         return _IPTABLES[rule.family]
     return rule.tool
 
 
 def _with_note(change: DeviceChange, note: str) -> DeviceChange:
-    return replace(change, instruction="; ".join(filter(None, (change.instruction, note))))
+    instruction = f"{change.instruction}; {note}" if change.instruction else note
+    return replace(change, instruction=instruction)
 
 
 def _bypass_tracking(culprit: BlockingRule, paths: Sequence[Path]) -> Iterator[DeviceChange]:
@@ -232,8 +240,8 @@ def _with_addresses(opening: Opening, hooks: set[str], host: str, paths: Sequenc
         yield replace(opening, sources=tuple(sources), destinations=tuple(destinations))
         return
     # A chain in the forward hook, or one that only a verdict map refers to, can see both directions.
-    sees_inbound = not hooks or hooks - _OUTBOUND_HOOKS
-    sees_outbound = not hooks or hooks - _INBOUND_HOOKS
+    sees_inbound = not hooks or not hooks.issubset(_OUTBOUND_HOOKS)
+    sees_outbound = not hooks or not hooks.issubset(_INBOUND_HOOKS)
     if sources and sees_inbound:
         yield replace(opening, sources=tuple(sources))
     if destinations and sees_outbound:
@@ -259,8 +267,9 @@ def _describe_insertion(
     first = chain[0] if chain else rule
     added = [f"{match} accept" for match in matches]
     document = culprit.reset.edits[0].document
+    edit = LineEdit(document=document, line=first.line, text="\n".join([*added, first.text]))
     return DeviceChange(
-        edits=(LineEdit(document=document, line=first.line, text="\n".join((*added, first.text))),),
+        edits=(edit,),
         instruction=f"add the equivalent of `{'; '.join(added)}` at the top of chain {rule.chain}",
     )
 

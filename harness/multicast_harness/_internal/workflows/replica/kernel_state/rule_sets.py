@@ -102,8 +102,8 @@ class _RuleSet:
 
     def _ipset_lines(self, index: int) -> list[int]:
         """Return the indexes of all lines of an IP set, which have its name as their second word."""
-        second_words = [line.split()[1:2] for line in self.lines]
-        return [other for other, word in enumerate(second_words) if word == second_words[index]]
+        set_names = [line.split()[1:2] for line in self.lines]  # The slice is empty for a blank line.
+        return [line_index for line_index, name in enumerate(set_names) if name == set_names[index]]
 
 
 def rule_tool(step: RestoreStep) -> str:
@@ -159,10 +159,11 @@ def _read_first(members: Sequence[Member], pattern: str, loader: LinuxCommand) -
 
 
 def _read(member: Member, loader: LinuxCommand, document: str, lines: Iterable[str]) -> _RuleSet:
-    rule_set = _RuleSet(step=RestoreStep(command=loader, document=document, file=member.name), lines=[])
-    for line in lines:
-        rule_set.lines.append(rewrite_for_lab(loader.argv[0], without_free_text(line)))
-    return rule_set
+    """Return the lines of a listing without free text, in the form that the ``loader`` reads in a lab."""
+    program = loader.argv[0]
+    lab_lines = [rewrite_for_lab(program, without_free_text(line)) for line in lines]
+    step = RestoreStep(command=loader, document=document, file=member.name)
+    return _RuleSet(step=step, lines=lab_lines)
 
 
 def _read_xtables(members: Sequence[Member], nft: Sequence[_RuleSet]) -> list[_RuleSet]:
@@ -182,7 +183,8 @@ def _read_xtables(members: Sequence[Member], nft: Sequence[_RuleSet]) -> list[_R
         if call["save"]:
             rule_sets.setdefault(tool, _read_saved(member, tool, nft, nft_chains))
         elif tool not in saved_tools:  # The output of -L is less exact.
-            rule_sets |= _read_converted(member, tool, call["table"] or "filter", nft_chains)
+            table = call["table"] or "filter"
+            rule_sets |= _read_converted(member, tool, table, nft_chains)
     return list(rule_sets.values())
 
 
@@ -219,12 +221,14 @@ def _read_converted(member: Member, tool: str, table: str, nft_chains: set[_Chai
     source = [Line(number=number, text=text) for number, text in enumerate(member.lines(), 1)]
     header = f"*{table}"
     lines, declarations = _to_restore_syntax(source, header)
-    if any(rule.place in nft_chains for rule in parse_rule_lines(tool, lines)):
+    is_listed_by_nft = any(rule.place in nft_chains for rule in parse_rule_lines(tool, lines))
+    if is_listed_by_nft:
         return {}
     name = f"{tool} {table}"
     rules = _read(member, command(f"{tool}-restore", "--noflush"), name, lines)
     has_rules = any(line.text.startswith("-") or line.text.endswith("policy: DROP") for line in source)
-    if tool.startswith("ebtables") and has_rules and ("bridge", table) not in _tables_of(nft_chains):
+    is_only_in_ebtables = tool.startswith("ebtables") and ("bridge", table) not in _tables_of(nft_chains)
+    if has_rules and is_only_in_ebtables:
         rules.remove(0, "only the output of ebtables-save can be loaded")
     if not declarations:
         return {name: rules}
@@ -234,9 +238,10 @@ def _read_converted(member: Member, tool: str, table: str, nft_chains: set[_Chai
 
 def _to_restore_syntax(source: list[Line], header: str) -> tuple[list[str], list[str]]:
     """Return the lines with which iptables-restore loads a listing's rules, and its chain declarations."""
-    lines = [header] + [""] * len(source) + ["COMMIT"]
+    blank_lines = [""] * len(source)
+    lines = [header, *blank_lines, "COMMIT"]
     declarations = []
-    converted_rules = convert_listing(source, "")[0]
+    converted_rules, _ = convert_listing(source, command="")
     for rule in converted_rules:
         if rule.text.startswith("-N "):
             chain = rule.text.removeprefix("-N ")
@@ -252,15 +257,21 @@ def _remove_chains(listing: _RuleSet, chains: Collection[_Chain]) -> None:
     """Blank some chains in an nftables listing."""
     family_and_table: list[str] = []
     for index, line in enumerate(listing.lines):
-        keyword, *arguments = line.split() or [""]
-        if keyword == "table":
+        words = line.split()
+        if not words:
+            continue
+        keyword, *arguments = words
+        if keyword == "table":  # The line is "table FAMILY NAME {".
             family_and_table = arguments[:2]
-        elif keyword == "chain" and tuple(family_and_table + arguments[:1]) in chains:
-            listing.blank(block_range(listing.lines, index))
+        elif keyword == "chain":  # The line is "chain NAME {".
+            chain = (*family_and_table, *arguments[:1])
+            if chain in chains:
+                listing.blank(block_range(listing.lines, index))
 
 
 def _remove_unusable(rule_set: _RuleSet, unlisted: re.Pattern[str]) -> None:
     """Remove the unsafe and incomplete rules. ``unlisted`` matches the conditions that are not recorded."""
+    # The lines are checked one by one only if the whole rule set is unsafe.
     is_safe = not _rejection(rule_set.step, "\n".join(rule_set.lines))
     passing = _incomplete_passing_rules(rule_set, unlisted)
     for index, line in enumerate(rule_set.lines):
@@ -294,6 +305,7 @@ def _incomplete_passing_rules(rule_set: _RuleSet, unlisted: re.Pattern[str]) -> 
 
 
 def _rejection(step: RestoreStep, text: str) -> str:
+    """Return the reason why a step must not load a text in a lab, or an empty string."""
     try:
         check_command(replace(step.command, input=text))
     except ValueError as error:
@@ -302,8 +314,10 @@ def _rejection(step: RestoreStep, text: str) -> str:
 
 
 def _has_effect(rule_set: _RuleSet) -> bool:
+    """Return whether a rule set has any rule or drop policy, or defines sets or chains for other rules."""
     tool = rule_tool(rule_set.step)
-    if tool == "ipset" or rule_set.step.document.endswith(" chains"):
+    only_declares_chains = rule_set.step.document.endswith(" chains")
+    if tool == "ipset" or only_declares_chains:
         return any(rule_set.lines)
     rules = parse_rule_lines(tool, rule_set.lines)
     return any(rule.is_rule or Action.DROP in rule.actions for rule in rules)
@@ -333,7 +347,8 @@ def _remove_rejected_lines(rule_set: _RuleSet, error: str) -> None:
     """Remove the lines that have caused an error from a rule set, and record the reason for each."""
     lines = rule_set.lines
     messages = _messages_by_line(error)
-    named = [index for index in sorted(messages) if 0 <= index < len(lines) and lines[index]]
+    valid_indexes = [index for index in sorted(messages) if 0 <= index < len(lines)]
+    named = [index for index in valid_indexes if lines[index]]
     if not named:
         return
     if rule_tool(rule_set.step) == "nft":
@@ -344,7 +359,8 @@ def _remove_rejected_lines(rule_set: _RuleSet, error: str) -> None:
     summary = " ".join(without_usage_hint.split())[:_MAX_QUOTE]
     for index in rejected:
         if rule_set.lines[index]:  # The removal of a block can already have blanked the line.
-            rule_set.remove(index, f"it is rejected on this host: {messages.get(index) or summary}")
+            message = messages.get(index) or summary
+            rule_set.remove(index, f"it is rejected on this host: {message}")
 
 
 def _messages_by_line(error: str) -> dict[int, str]:
@@ -352,34 +368,40 @@ def _messages_by_line(error: str) -> dict[int, str]:
     messages = {}
     for match in _ERROR_LINE.finditer(error):
         nft_line, nft_message, xtables_line = match.groups("")
-        messages[int(nft_line or xtables_line) - 1] = nft_message
+        line_number = int(nft_line or xtables_line)
+        messages[line_number - 1] = nft_message
     return messages
 
 
 def _rejected_by_nft(lines: Sequence[str], named: Sequence[int], *, is_syntax_error: bool) -> Sequence[int]:
     """Return the indexes of the lines to remove, among those that the errors of nft have ``named``."""
     # One error causes others: in the rules that refer to a rejected chain, and after invalid syntax.
-    block_errors = [index for index in named if count_open_braces(lines[index]) or " hook " in lines[index]]
-    if not block_errors:
-        return named
-    return named[:1] if is_syntax_error else block_errors[:1]
+    for index in named:
+        concerns_block = count_open_braces(lines[index]) != 0 or " hook " in lines[index]
+        if concerns_block:
+            root_cause = named[0] if is_syntax_error else index
+            return [root_cause]
+    return named
 
 
 def _detach_missing_devices(rule_set: _RuleSet, interfaces: Collection[str]) -> bool:
     """Remove the interfaces that the replica lacks from the hooks of chains. Return whether there are any."""
     is_edited = False
     for index, line in enumerate(rule_set.lines):
-        match = _DEVICES.search(line) if " hook " in line else None
+        if " hook " not in line:
+            continue
+        match = _DEVICES.search(line)
         if match is None:
             continue
         device_list, single_device = match.groups("")
         devices = re.findall(r'[^\s",]+', device_list or single_device)
-        present = [f'"{name}"' for name in devices if name == "lo" or name in interfaces]
+        present = [name for name in devices if name == "lo" or name in interfaces]
         if len(present) == len(devices):
             continue
         rule_set.note(index, "the chain is attached to an interface that is not restored")
         if present:
-            rule_set.lines[index] = line.replace(match[0], f"devices = {{ {', '.join(present)} }}")
+            quoted_names = ", ".join(f'"{name}"' for name in present)
+            rule_set.lines[index] = line.replace(match[0], f"devices = {{ {quoted_names} }}")
         else:
             rule_set.lines[index] = ""
         is_edited = True
@@ -391,11 +413,21 @@ def _rejected_by_xtables(lines: Sequence[str], index: int, error: str) -> Sequen
     if extension := _MISSING_EXTENSION.search(error):
         usage = re.compile(rf" -[mj] {extension[1]}(?!\S)")
         if usage.search(lines[index]):
-            return [other for other, line in enumerate(lines) if usage.search(line)]
-    if disable_rule(lines[index]) or lines[index].startswith(("create ", "add ")):
+            return [line_index for line_index, line in enumerate(lines) if usage.search(line)]
+    is_rule = bool(disable_rule(lines[index]))  # The result is empty for any other line.
+    is_ipset_line = lines[index].startswith(("create ", "add "))
+    if is_rule or is_ipset_line:
         return [index]
     # The kernel has rejected a whole table. Try it without the less common extensions before removing it.
-    headers = [other for other in range(index + 1) if lines[other].startswith("*")]
-    table_start = headers[-1] if headers else index
-    uncommon = [other for other in range(table_start, index) if _UNCOMMON_EXTENSION.search(lines[other])]
+    table_start = _table_header_index(lines, index)
+    table = range(table_start, index)
+    uncommon = [line_index for line_index in table if _UNCOMMON_EXTENSION.search(lines[line_index])]
     return uncommon or [table_start]
+
+
+def _table_header_index(lines: Sequence[str], index: int) -> int:
+    """Return the index of the last table header at or before a line, or else that of the line itself."""
+    for line_index in reversed(range(index + 1)):
+        if lines[line_index].startswith("*"):
+            return line_index
+    return index

@@ -100,15 +100,20 @@ def _harmful_rules(rules: Sequence[RuleLine], peer_rules: set[_RuleKey]) -> Iter
     """Yield the rules of a listing that could stop packets, each with its text without that effect."""
     chains = {rule.place for rule in rules}
     peer_chains = {chain for chain, _ in peer_rules}
-    last_accepts = {rule.place: rule.line for rule in rules if rule.actions & _PASSING}
+    last_accepts = {}  # The number of the last line in each chain that may accept packets.
+    for rule in rules:
+        if not rule.actions.isdisjoint(_PASSING):
+            last_accepts[rule.place] = rule.line
     for rule in rules:
         is_shared = (rule.place, rule.bare) in peer_rules
         # A return that peers have too is the firewall's design. The drop that follows it is the suspect.
         precedes_accept = rule.line < last_accepts.get(rule.place, 0)
-        is_jump = bool(rule.targets & chains)
-        harmless_text = _reset(rule, is_jump=is_jump, skips=precedes_accept and not is_shared)
+        is_jump = not rule.targets.isdisjoint(chains)
+        may_skip_accept = precedes_accept and not is_shared
+        harmless_text = _reset(rule, is_jump=is_jump, skips=may_skip_accept)
         # If the peers have the target chain too, then the jump is the difference, and not the chain.
-        if harmless_text == rule.text and not is_shared and rule.targets & peer_chains:
+        is_unusual_jump = not is_shared and not rule.targets.isdisjoint(peer_chains)
+        if harmless_text == rule.text and is_unusual_jump:
             harmless_text = disable_rule(rule.text)
         if harmless_text != rule.text:
             yield rule, harmless_text
@@ -120,16 +125,23 @@ def _rank(rule: RuleLine, *, is_shared: bool) -> tuple[bool, ...]:
     A rule that has matched no packet is the least likely, and then one that a peer has too. Among equals, a
     rule that has counted packets precedes one without a counter, and a rule precedes a policy.
     """
-    return rule.packets == 0, is_shared, not rule.packets, not rule.is_rule
+    has_never_matched = rule.packets == 0
+    lacks_counted_packets = not rule.packets
+    is_policy = not rule.is_rule
+    return has_never_matched, is_shared, lacks_counted_packets, is_policy
 
 
 def _suspect(culprit: BlockingRule, file: str, recorded_line: str) -> Suspect:
+    """Return the suspect for a rule or policy. A rule is quoted from the input, without its free text."""
     rule = culprit.rule
+    quote = rule.text
+    if rule.is_rule and recorded_line:
+        quote = without_free_text(recorded_line).strip()
     return Suspect(
         host=culprit.host,
         state_class=StateClass.FIREWALL,
         text=_describe(rule),
-        quote=without_free_text(recorded_line).strip() if rule.is_rule and recorded_line else rule.text,
+        quote=quote,
         file=file,
         line=rule.line,
         reset=culprit.reset,
@@ -139,9 +151,14 @@ def _suspect(culprit: BlockingRule, file: str, recorded_line: str) -> Suspect:
 
 
 def _rule_sets(host: HostState) -> Iterator[tuple[RestoreStep, list[RuleLine]]]:
+    """Yield each step of a host that loads firewall rules, together with the parsed rules."""
     for step in host.steps:
-        if step.document and (tool := rule_tool(step)) != "ipset":
-            yield step, parse_rule_lines(tool, host.documents[step.document].split("\n"))
+        if not step.document:
+            continue
+        tool = rule_tool(step)
+        if tool != "ipset":
+            lines = host.documents[step.document].split("\n")
+            yield step, parse_rule_lines(tool, lines)
 
 
 def _reset(rule: RuleLine, *, is_jump: bool, skips: bool) -> str:
@@ -158,9 +175,11 @@ def _reset(rule: RuleLine, *, is_jump: bool, skips: bool) -> str:
     edited = rule if text == rule.text else replace(rule, text=text)
     is_extension = rule.tool != "nft" and rule.targets and not is_jump
     returns_early = skips and Action.RETURN in edited.actions
-    if is_extension or edited.actions & _HARMFUL or returns_early:
+    has_harmful_action = not edited.actions.isdisjoint(_HARMFUL)
+    if is_extension or has_harmful_action or returns_early:
         return disable_rule(text)
-    if edited.actions & {*_PASSING, Action.RETURN}:  # The packets above a limit fall through to later rules.
+    lets_packets_pass = Action.RETURN in edited.actions or not edited.actions.isdisjoint(_PASSING)
+    if lets_packets_pass:  # The packets above a limit fall through to later rules.
         return _LIMIT.sub("", text)
     return text
 
@@ -182,15 +201,24 @@ def _without_harmful_parts(rule: RuleLine, *, skips: bool) -> str:
     if skips:
         text = re.sub(r" : return\b", " : continue", text)
         text = re.sub(r"(?<!\S)goto ", "jump ", text)
-    if any(part.unknown_action or part.action in _HARMFUL for part in rule.parsed):
+    may_change_packets = any(part.unknown_action or part.action in _HARMFUL for part in rule.parsed)
+    if may_change_packets:
         text = _NFT_MANGLING.sub("", text)
     return text
 
 
 def _describe(rule: RuleLine) -> str:
-    text = rule.bare.removeprefix(f"-A {rule.chain} ")
-    subject = f"the rule `{text}` in" if rule.is_rule else "the drop policy of"
-    table = f"nftables table {rule.family}" if rule.tool == "nft" else f"{rule.tool} table"
-    unit = "packet" if rule.packets == 1 else "packets"
-    counter = f" ({rule.packets} {unit})" if rule.packets else ""
-    return f"{subject} chain {rule.chain} of the {table} {rule.table}{counter}"
+    """Return the noun phrase that names a rule or policy, with its packet count if it has matched any."""
+    if rule.tool == "nft":
+        place = f"chain {rule.chain} of the nftables table {rule.family} {rule.table}"
+    else:
+        place = f"chain {rule.chain} of the {rule.tool} table {rule.table}"
+    if rule.is_rule:
+        rule_text = rule.bare.removeprefix(f"-A {rule.chain} ")
+        text = f"the rule `{rule_text}` in {place}"
+    else:
+        text = f"the drop policy of {place}"
+    if rule.packets:
+        unit = "packet" if rule.packets == 1 else "packets"
+        text += f" ({rule.packets} {unit})"
+    return text

@@ -56,10 +56,12 @@ def stand_in_host(
     """
     interfaces = [_link("lo", LOOPBACK_MTU)]
     routing = Routing()
-    for link_number, (ip, model_ip) in enumerate(zip(addresses[name], model.expected, strict=False)):
+    ips_by_link = zip(addresses[name], model.expected, strict=False)
+    for link_number, (ip, model_ip) in enumerate(ips_by_link):
         on_link, on_other_links = _split_by_link(addresses, link_number)
         model_interface, model_address = _find_address(model, model_ip)
-        address = ip_interface((ip, _prefix_length(model, model_address, on_link, on_other_links)))
+        prefix_length = _prefix_length(model, model_address, on_link, on_other_links)
+        address = ip_interface((ip, prefix_length))
 
         *lower_layers, top_layer = _copy_stack(f"link{link_number}", model_interface, model)
         interfaces += [*lower_layers, _with_address(top_layer, address)]
@@ -116,7 +118,9 @@ def _choose_gateway(
 
 
 def _find_address(host: HostNetworkState, ip: IPv4Address | IPv6Address) -> tuple[Link, LinkAddress]:
-    return next((link, address) for link, address in host.cluster_addresses if address.value.ip == ip)
+    """Return the first interface that has a cluster address, and that address. The host must have it."""
+    instances = [(link, address) for link, address in host.cluster_addresses if address.value.ip == ip]
+    return instances[0]
 
 
 def _copy_stack(adapter: str, model_link: Link, model: HostNetworkState) -> list[Link]:
@@ -186,7 +190,9 @@ def _prefix_length(
             return subnet.prefixlen
     covers_link = all(ip in subnet for ip in on_link)
     covers_other_links = any(ip in subnet for ip in on_other_links)
-    return subnet.prefixlen if covers_link and not covers_other_links else _USUAL_PREFIX[subnet.version]
+    if covers_link and not covers_other_links:
+        return subnet.prefixlen
+    return _USUAL_PREFIX[subnet.version]
 
 
 def _link(name: str, mtu: int) -> Link:

@@ -52,6 +52,7 @@ def find_suspects(comparison: PeerComparison) -> list[Suspect]:
     finders = (
         identities,
         _options,
+        _missing_rules,
         _entries,
         extra_routes,
         extra_addresses,
@@ -75,7 +76,7 @@ def find_suspects(comparison: PeerComparison) -> list[Suspect]:
                 blocker.undo = draft.undo + blocker.undo
             else:
                 drafts.append(draft)
-    drafts.sort(key=lambda draft: draft.is_shared)
+    drafts.sort(key=lambda draft: draft.is_shared)  # The settings that no peer has come first.
     return [_suspect(comparison.host, draft) for draft in _parts_first(drafts)]
 
 
@@ -148,9 +149,10 @@ def _options(comparison: PeerComparison) -> Iterator[SuspectDraft]:
             undo=[option.set_to(option.value)],
             is_shared=option.value in peer_values.values(),
         )
-        if option.name.endswith("disable_ipv6") and target == "0":
+        reset_enables_ipv6 = option.name.endswith("disable_ipv6") and target == "0"
+        if reset_enables_ipv6:
             # The setting for "all" has no interface, and affects every interface.
-            affected = [name for name in comparison.links if option.interface in {"", name}]
+            affected = [option.interface] if option.interface else list(comparison.links)
             draft.blocks = [(name, 6) for name in affected]
         yield draft
 
@@ -174,7 +176,8 @@ def _peer_values(comparison: PeerComparison, option: StateOption) -> dict[str, s
     values = {}
     for peer in comparison.peers:
         link = peer.links.get(option.interface)
-        key = (link.name if link else "", option.name)
+        peer_interface = link.name if link else ""  # A global setting has no interface.
+        key = (peer_interface, option.name)
         if key in peer.host.values:
             values[peer.name] = peer.host.values[key]
     return values
@@ -182,31 +185,37 @@ def _peer_values(comparison: PeerComparison, option: StateOption) -> dict[str, s
 
 def _is_adjustable(host: HostNetworkState, option: StateOption) -> bool:
     """Return False for an option that has its default, or whose value follows from another setting."""
-    if option.prefix[-1] == "state" and option.prefix[0] == "bridge":
+    is_port_state = option.prefix[0] == "bridge" and option.prefix[-1] == "state"
+    if is_port_state:
         # Forwarding on a port that spanning tree has blocked would create a loop.
-        bridge = host.links[host.links[option.interface].master]
-        if bridge.data.get("stp_state", "0") != "0":
+        port = host.links[option.interface]
+        bridge = host.links[port.master]
+        runs_spanning_tree = bridge.data.get("stp_state", "0") != "0"
+        if runs_spanning_tree:
             return False
     global_name = _COPIED_FROM.get(option.name, "")
     global_value = host.values.get(("", global_name))  # A global setting has no interface.
-    is_copy = global_value == option.value
-    return not is_copy and (option.is_structural or option.value != option.default)
+    if global_value == option.value:  # The kernel has copied the value from the global setting.
+        return False
+    return option.is_structural or option.value != option.default
+
+
+def _missing_rules(comparison: PeerComparison) -> Iterator[SuspectDraft]:
+    """Yield the default routing rules that the host has lost."""
+    for rule in comparison.host.routing.deleted_rules:
+        yield SuspectDraft(
+            state_class=rule.state_class,
+            text=f'the missing {rule.noun} "{rule.row}"',
+            row=rule.row,
+            commands=list(rule.add),
+            undo=list(rule.delete),
+            is_shared=comparison.is_shared(rule.delete[0]),
+        )
 
 
 def _entries(comparison: PeerComparison) -> Iterator[SuspectDraft]:
     """Yield the rules, static entries, IPsec policies, filters and qdiscs."""
     host = comparison.host
-    for rule in host.routing.deleted_rules:
-        text = f'the missing {rule.noun} "{rule.row}"'
-        is_shared = comparison.is_shared(rule.delete[0])
-        yield SuspectDraft(
-            state_class=rule.state_class,
-            text=text,
-            row=rule.row,
-            commands=[*rule.add],
-            undo=[*rule.delete],
-            is_shared=is_shared,
-        )
     # Deleting a root qdisc deletes its filters, so they come first, and its undo adds them again.
     filters_by_device: dict[str, list[StateEntry]] = {}
     for entry in reversed([*host.entries, *host.routing.rules]):

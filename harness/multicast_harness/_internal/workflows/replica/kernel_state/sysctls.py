@@ -88,7 +88,8 @@ def read_sysctls(recording: Recording, links: Links) -> list[StateOption]:
     rows: dict[str, Row] = {}
     for member in recording.find(r"sysctl -a"):
         for row in recording.read(member) or ():
-            if row.words[1:2] == ("=",):
+            is_assignment = row.words[1:2] == ("=",)  # The row is "KEY = VALUE".
+            if is_assignment:
                 rows[row.words[0]] = row
     if "net.ipv4.ip_default_ttl" not in rows:  # Every complete listing has this key.
         recording.missing.append("some sysctls" if rows else "sysctls")
@@ -102,8 +103,11 @@ def read_sysctls(recording: Recording, links: Links) -> list[StateOption]:
 
 def _write_order(option: StateOption) -> tuple[bool, int]:
     """Sort "all" before the interfaces that it affects, and keep each low threshold below its high one."""
-    if "_low_" not in option.name:
-        return bool(option.interface), 0
+    is_low_threshold = "_low_" in option.name
+    if not is_low_threshold:
+        is_per_interface = bool(option.interface)
+        return is_per_interface, 0
+    # A low threshold is lowered before its high threshold, and raised after it. Both are global settings.
     # Numbers without leading zeros sort by their length first.
     is_lowered = (len(option.value), option.value) < (len(option.default), option.default)
     position = -1 if is_lowered else 1
@@ -117,8 +121,9 @@ def _option(recording: Recording, links: Links, key: str, rows: Mapping[str, Row
         return None
     if _is_lowered_host_limit(key, sysctl.value):
         recording.note(sysctl.row, "this limit applies to the whole machine, so the replica cannot lower it")
-    # "default" only affects new interfaces, and "all.forwarding" is another name of ip_forward.
-    if sysctl.scope not in {"", "all", *links} or key == "net.ipv4.conf.all.forwarding":
+    # The scope "default" only affects new interfaces, and "all.forwarding" is another name of ip_forward.
+    has_restored_scope = sysctl.scope in {"", "all", *links}
+    if not has_restored_scope or key == "net.ipv4.conf.all.forwarding":
         return None
     default = _default_value(sysctl, links)
     if default is None:
@@ -190,8 +195,12 @@ def _note_unknown_setting(recording: Recording, sysctl: _Sysctl, rows: Mapping[s
 
 def dad_steps(links: Links) -> Iterator[RestoreStep]:
     """Yield the steps that disable duplicate address detection, which delays each address by up to 2 s."""
-    adapters = (link.name.replace(".", "/") for link in links.values() if not link.kind and link.name != "lo")
-    for scope in ("default", *adapters):
+    scopes = ["default"]  # This covers the interfaces that later steps create, but not the adapters.
+    for link in links.values():
+        is_adapter = not link.kind and link.name != "lo"
+        if is_adapter:
+            scopes.append(link.name.replace(".", "/"))
+    for scope in scopes:
         yield RestoreStep(command=command("sysctl", "-w", f"net.ipv6.conf.{scope}.accept_dad=0"))
 
 

@@ -28,11 +28,13 @@ def with_lasting_changes(
 ) -> list[Suspect]:
     """Return the suspects of a host with their lasting changes. ``recorded`` describes all hosts."""
     nodes = [RecordedNode(host, state, members) for host, state, members in recorded]
-    node = next(candidate for candidate in nodes if candidate.host.name == name)
+    names = [node.host.name for node in nodes]
+    node = nodes[names.index(name)]
     peers = [other for other in nodes if other is not node]
     completed = []
     for suspect in join_moved_addresses(node, peers, suspects):
         reset, repairs = suspect.reset, suspect.repairs
+        # The repairs depend on the failing paths, so their lasting changes are added when they are requested.
         if suspect.state_class is StateClass.FIREWALL:
             repairs = partial(lasting_repairs, node, peers, suspect)
         elif reset.commands and reset.lasting is None:
@@ -49,4 +51,9 @@ def _setting_repairs(
     repairs: Callable[[Sequence[Path]], Sequence[DeviceChange]],
     paths: Sequence[Path],
 ) -> list[DeviceChange]:
-    return [replace(change, lasting=lasting_setting(node, suspect, change)) for change in repairs(paths)]
+    """Return the repairs of a setting other than a firewall rule, each with its lasting change."""
+    completed = []
+    for change in repairs(paths):
+        lasting = lasting_setting(node, suspect, change)
+        completed.append(replace(change, lasting=lasting))
+    return completed

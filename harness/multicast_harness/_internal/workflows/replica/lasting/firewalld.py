@@ -12,7 +12,7 @@ from multicast_harness._internal.net.protocols.firewall.rules import Action
 from multicast_harness._internal.site.firewall import RuleLine
 from multicast_harness._internal.site.lab_rules import OWNER_MARK
 from multicast_harness._internal.site.linux_commands import HANDLE, command
-from multicast_harness._internal.site.openings import SAFE_NAME, firewalld_commands, zone_move
+from multicast_harness._internal.site.openings import SAFE_NAME, Opening, firewalld_commands, zone_move
 from multicast_harness._internal.workflows.replica.kernel_state.model import (
     DeviceChange,
     Exemption,
@@ -26,6 +26,7 @@ from multicast_harness._internal.workflows.replica.lasting.nodes import Recorded
 _TABLE = ("inet", "firewalld")
 _DISPATCH = frozenset({"INPUT_ZONES", "INPUT_ZONES_SOURCE", "INPUT_POLICIES"})
 """The chains that select the zone of a packet, in different versions and back ends."""
+_UNKNOWN_ZONE = ""
 _RELOAD = "firewall-cmd --reload"
 _UNDONE_BY = "a reboot or a reload of firewalld"
 
@@ -45,21 +46,21 @@ def open_zone(
 ) -> LastingChange | None:
     """Add the ports or protocols to the zones of the paths. Return None if a zone cannot express them."""
     zones = _receiving_zones(node, paths)
-    if not zones or "" in zones:
+    if not zones or _UNKNOWN_ZONE in zones:
         return None
     if "_policy_" in rule.chain or "_direct" in rule.chain:  # These rules do not belong to a zone.
         return None
-    if any(not opening.protocol or opening.message_types for opening in exemption.openings):
-        return None
+    for opening in exemption.openings:
+        is_port_or_protocol = opening.protocol and not opening.message_types
+        if not is_port_or_protocol:
+            return None
     precedes_denials = rule.chain.endswith(("_deny", "_pre"))
     commands = []
     for zone in sorted(zones):
         for opening in exemption.openings:
-            added, _ = firewalld_commands(opening, zone, precedes_denials=precedes_denials)
-            if "--permanent" not in added:
-                added = added.replace(" ", " --permanent ", 1)
-            if added not in commands:  # Several openings can need the same command.
-                commands.append(added)
+            addition = _permanent_command(opening, zone, precedes_denials=precedes_denials)
+            if addition not in commands:  # Several openings can need the same command.
+                commands.append(addition)
     return LastingChange(
         text=f"allow the traffic in the firewalld zone {join_names(sorted(zones))}",
         lines=(*commands, _RELOAD),
@@ -69,9 +70,19 @@ def open_zone(
     )
 
 
+def _permanent_command(opening: Opening, zone: str, *, precedes_denials: bool) -> str:
+    """Return the command that adds an opening to the permanent configuration of a zone."""
+    addition, _undo = firewalld_commands(opening, zone, precedes_denials=precedes_denials)
+    if "--permanent" in addition:
+        return addition
+    program, _, arguments = addition.partition(" ")
+    return f"{program} --permanent {arguments}"
+
+
 def _receiving_zones(node: RecordedNode, paths: Sequence[Path]) -> set[str]:
-    """Return the zones in which a host receives some paths. An empty string stands for an unknown zone."""
-    return {_zone(node, path) for path in paths if path.receiver == node.host.name}
+    """Return the zones in which a host receives some paths. They can include ``_UNKNOWN_ZONE``."""
+    received = [path for path in paths if path.receiver == node.host.name]
+    return {_zone(node, path) for path in received}
 
 
 def move_interface(
@@ -116,7 +127,7 @@ def _find_zone_move(
         return None
     old_zone = own_zones.pop()
     new_zone, model = peer_by_zone.popitem()
-    if not old_zone or not new_zone or new_zone == old_zone:
+    if _UNKNOWN_ZONE in {old_zone, new_zone} or new_zone == old_zone:
         return None
     return _ZoneMove(interface=interfaces[0], old_zone=old_zone, new_zone=new_zone, model=model)
 
@@ -139,7 +150,8 @@ def _apply_zone_rules(
     """Return the change that applies some rules to the interface, before firewalld selects its zone."""
     jump = f'iifname "{move.interface}" goto'
     if OWNER_MARK in node.state.documents[document]:  # Only firewalld may change its table.
-        text = "\n".join((f"{jump} {{", *rules, "}", first_dispatch.text))
+        anonymous_chain = [f"{jump} {{", *rules, "}"]
+        text = "\n".join([*anonymous_chain, first_dispatch.text])
         edit = LineEdit(document=document, line=first_dispatch.line, text=text)
         return DeviceChange(edits=(edit,))
     change = _temporary_chain(f"temporary_zone_{move.new_zone}", rules, jump, first_dispatch)
@@ -152,8 +164,9 @@ def _apply_zone_rules(
 
 def _temporary_chain(chain: str, rules: Sequence[str], jump: str, first: RuleLine) -> DeviceChange:
     """Return the change that creates a chain, and inserts a ``jump`` to it before the ``first`` rule."""
+    body = "{ " + "; ".join(rules) + "; }"
     commands = (
-        command("nft", "add", "chain", *_TABLE, chain, f"{{ {'; '.join(rules)}; }}"),
+        command("nft", "add", "chain", *_TABLE, chain, body),
         command("nft", "--echo", "--handle", "insert", "rule", *first.place, f"{jump} {chain}"),
     )
     undo = (
@@ -178,23 +191,30 @@ def _dispatch_rules(node: RecordedNode) -> list[RuleLine]:
 def _binds_sources(dispatch: Sequence[RuleLine]) -> bool:
     """Return whether a zone is selected by anything but an interface, which would take precedence."""
     for rule in dispatch:
-        fields = {condition.field for condition in simple_conditions(rule.parsed[0].conditions)}
-        if rule.parsed[0].unknown_matches or Field.SOURCE in fields:
+        part = rule.parsed[0]
+        fields = {condition.field for condition in simple_conditions(part.conditions)}
+        if part.unknown_matches or Field.SOURCE in fields:
             return True
     return False
 
 
 def _zone(node: RecordedNode, path: Path) -> str:
-    """Return the zone in which a host receives a path, or "" if the zone is unknown."""
+    """Return the zone in which a host receives a path, or ``_UNKNOWN_ZONE``."""
     interfaces = node.interfaces([path])
     for rule in _dispatch_rules(node):
         part = rule.parsed[0]
+        # The input chain of a zone is called filter_IN_ZONE or IN_ZONE.
         zone = part.target.removeprefix("filter_").removeprefix("IN_")
-        if not zone or zone.startswith("policy_") or not part.can_match(Field.IN_INTERFACE, interfaces):
+        if not zone or zone.startswith("policy_"):
             continue
-        if part.can_match(Field.SOURCE, [int(path.source)]):
-            return zone if SAFE_NAME.fullmatch(zone) and not part.unknown_matches else ""
-    return ""
+        if not part.can_match(Field.IN_INTERFACE, interfaces):
+            continue
+        if not part.can_match(Field.SOURCE, [int(path.source)]):
+            continue
+        if part.unknown_matches or not SAFE_NAME.fullmatch(zone):
+            return _UNKNOWN_ZONE
+        return zone
+    return _UNKNOWN_ZONE
 
 
 def _zone_rules(node: RecordedNode, model: RecordedNode, zone: str) -> list[str]:
@@ -209,14 +229,19 @@ def _zone_rules(node: RecordedNode, model: RecordedNode, zone: str) -> list[str]
         # A jump to one of the zone's own chains, or to a chain that the node lacks, is replaced by its rules.
         target = rule.parsed[0].target
         is_plain_jump = rule.bare == f"jump {target}"
-        if is_plain_jump and (target.startswith(f"{zone_chain}_") or target not in node_chains):
+        needs_copy = target.startswith(f"{zone_chain}_") or target not in node_chains
+        if is_plain_jump and needs_copy:
             copied += model_chains.get(target, ())
         else:
             copied.append(rule)
-    for rule in copied:
-        if rule.actions & {Action.UNKNOWN, Action.RETURN}:
-            return []
-        # The text comes from an archive, and must not add further commands.
-        if ";" in rule.text or "#" in rule.text:
-            return []
+    if not all(_can_copy(rule) for rule in copied):
+        return []
     return [rule.bare for rule in copied]
+
+
+def _can_copy(rule: RuleLine) -> bool:
+    """Return whether a rule keeps its effect in another chain, and is safe as part of a command."""
+    if Action.UNKNOWN in rule.actions or Action.RETURN in rule.actions:
+        return False
+    # The text comes from an archive, and must not add further commands.
+    return ";" not in rule.text and "#" not in rule.text

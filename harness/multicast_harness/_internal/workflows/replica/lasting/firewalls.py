@@ -16,6 +16,7 @@ from multicast_harness._internal.workflows.replica.kernel_state.model import (
     LastingChange,
     SettingOwner,
     Suspect,
+    rules_in_same_table,
 )
 from multicast_harness._internal.workflows.replica.lasting import firewalld, proxmox
 from multicast_harness._internal.workflows.replica.lasting.nodes import RecordedNode
@@ -29,10 +30,11 @@ def lasting_repairs(
     """Return the repairs of a firewall rule with their lasting changes, the narrowest first."""
     repairs = suspect.repairs(paths) if suspect.repairs else ()
     listing = node.state.listings.get(suspect.file, ())
-    rule = next((listed for listed in listing if listed.line == suspect.line), None)
-    if rule is None:
+    at_cited_line = [listed for listed in listing if listed.line == suspect.line]
+    if not at_cited_line:
         return list(repairs)
-    table = [other for other in listing if (other.family, other.table) == (rule.family, rule.table)]
+    rule = at_cited_line[0]
+    table = rules_in_same_table(rule, listing)
     manager = _manager(rule, table)
     hooks = reaching_hooks(rule, table)
     changes = []
@@ -40,13 +42,15 @@ def lasting_repairs(
         changes += firewalld.move_interface(node, peers, rule, suspect, paths)
     for change in repairs:
         # A repair with a summary bypasses a translation, which only outlives its rule until a reboot.
-        exemption = None if change.summary else change.exemption
+        is_bypass = bool(change.summary)
+        exemption = None if is_bypass else change.exemption
         if manager is None:
             lasting = _rule_file(node, rule, exemption)
-        elif change.summary:
+        elif is_bypass:
             lasting = _general_advice(manager)
         else:
-            lasting = _for_manager(manager, node, rule, hooks, exemption, paths) or _general_advice(manager)
+            specific = _for_manager(manager, node, rule, hooks, exemption, paths)
+            lasting = specific or _general_advice(manager)
         changes.append(replace(change, lasting=lasting))
     return changes
 
@@ -90,15 +94,27 @@ def _general_advice(manager: Manager) -> LastingChange:
 
 def _manager(rule: RuleLine, table: Sequence[RuleLine]) -> Manager | None:
     """Return the program that would overwrite a change to the rule's chain."""
+    names = _identifying_names(rule, table)
+    for manager in Manager:
+        if manager.owns_any(names):
+            return manager
+    return None
+
+
+def _identifying_names(rule: RuleLine, table: Sequence[RuleLine]) -> list[str]:
+    """Return the names of the table and the chains that can reveal which program has created a rule."""
     names = [rule.table, rule.chain]
-    for other in table:
+    is_policy = not rule.is_rule
+    for line in table:
         # A policy belongs to the program whose chains the base chain calls.
-        if other is rule or (other.chain == rule.chain and not rule.is_rule):
-            names += (name for _, _, name in other.targets)
+        precedes_policy = is_policy and line.chain == rule.chain
+        if line is rule or precedes_policy:
+            names += [chain for _family, _table, chain in line.targets]
         # The chains of security groups are only recognisable by their callers.
-        if rule.place in other.targets and Manager.PROXMOX.owns_any([other.chain]):
-            names.append(other.chain)
-    return next((manager for manager in Manager if manager.owns_any(names)), None)
+        is_caller = rule.place in line.targets
+        if is_caller and Manager.PROXMOX.owns_any([line.chain]):
+            names.append(line.chain)
+    return names
 
 
 def _ufw(rule: RuleLine, exemption: Exemption, direction: str) -> LastingChange:
@@ -127,7 +143,8 @@ def _ufw(rule: RuleLine, exemption: Exemption, direction: str) -> LastingChange:
 def _ufw_allow_commands(opening: Opening, direction: str) -> list[str]:
     """Return the ufw commands for an opening, one for each of its addresses."""
     if not opening.sources and not opening.destinations:
-        return [ufw_commands(opening, direction)[0]]
+        addition, _undo = ufw_commands(opening, direction)
+        return [addition]
     # ufw knows few protocols by name, so a protocol without ports is accepted by address.
     protocol = port = ""
     if opening.ports:
@@ -147,12 +164,17 @@ def _file_rules(exemption: Exemption, chain: str) -> tuple[str, ...]:
 
 
 def _docker(exemption: Exemption) -> LastingChange | None:
+    """Move an exemption to the chain DOCKER-USER. Return None unless it is in iptables' filter table."""
     if exemption.chain.tool == "nft" or exemption.chain.table != "filter":
         return None
     chain = exemption.chain._replace(chain="DOCKER-USER")
+    commands = []
+    for match in exemption.matches:
+        insertion, _undo = chain.insertion(match)
+        commands.append(str(insertion))
     return LastingChange(
         text="accept the traffic in the chain DOCKER-USER whenever Docker starts",
-        lines=tuple(str(chain.insertion(match)[0]) for match in exemption.matches),
+        lines=tuple(commands),
         owner=SettingOwner.DOCKER,
         note="Docker does not save this chain, so run the commands from ExecStartPost of docker.service",
     )
@@ -200,4 +222,6 @@ def _is_same_rule(in_file: RuleLine, running: RuleLine) -> bool:
 
 def _words(rule: RuleLine) -> list[str]:
     """Return the words of a rule that a file and the kernel's listing have in common."""
-    return [word.strip('";') for word in rule.bare.partition("#")[0].split() if word != "counter"]
+    without_comment, _, _ = rule.bare.partition("#")
+    words = [word for word in without_comment.split() if word != "counter"]
+    return [word.strip('";') for word in words]

@@ -41,7 +41,8 @@ def _possible_moves(node: RecordedNode, suspect: Suspect) -> Iterator[tuple[str,
     """If a suspect is a missing address, pair that address with each address that its interface has now."""
     # The reset of a missing address is only "ip address add ADDRESS dev INTERFACE".
     commands = suspect.reset.commands
-    if len(commands) != 1 or commands[0].argv[:3] != ("ip", "address", "add"):
+    only_adds_address = len(commands) == 1 and commands[0].argv[:3] == ("ip", "address", "add")
+    if not only_adds_address:
         return
     missing, *_, interface = commands[0].argv[3:]
     if interface not in node.host.links:
@@ -70,13 +71,18 @@ def _moved(
     edits: list[LineEdit] = []
     for suspect in files:
         edits += suspect.reset.edits
-    path = COROSYNC if any(edit.document == COROSYNC for edit in edits) else HOSTS
-    lasting = replace_address(node, interface, new, old_with_prefix)
-    in_hosts_file = resolve_name(node.state.documents.get(HOSTS, ""), name).values()
-    if path != HOSTS and new in in_hosts_file:
+    edits_corosync_conf = any(edit.document == COROSYNC for edit in edits)
+    path = COROSYNC if edits_corosync_conf else HOSTS
+
+    lasting = replace_address(node, interface, old=new, new=old_with_prefix)  # This reverses the move.
+    hosts_file = node.state.documents.get(HOSTS, "")
+    resolves_to_new = new in resolve_name(hosts_file, name).values()
+    if edits_corosync_conf and resolves_to_new:
         lasting = replace(lasting, text=f"{lasting.text}, and map {name} to {old} in {HOSTS}")
-    is_shared = path == COROSYNC and node.files(PROXMOX_COPY)
-    copy_destination = f"{PROXMOX_COPY} on a node with quorum" if is_shared else peer_names
+
+    copy_destination = peer_names
+    if edits_corosync_conf and node.files(PROXMOX_COPY):  # Proxmox VE distributes that copy to all nodes.
+        copy_destination = f"{PROXMOX_COPY} on a node with quorum"
     alternative = (
         f"to keep {new} instead, copy the {path} of {name} to {copy_destination} and restart corosync on "
         "all nodes, which the replica did not test"

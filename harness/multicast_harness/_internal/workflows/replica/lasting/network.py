@@ -86,8 +86,11 @@ def replace_address(node: RecordedNode, interface: str, old: str, new: str) -> L
     """Return the change that replaces an address. ``new`` includes a prefix length."""
 
     def has_old(device: Device) -> bool:
-        addresses = _configured(device, interface).addresses or ()
-        return any(old in {address, address.partition("/")[0]} for address in addresses)
+        for address in _configured_addresses(device, interface):
+            without_length, _, _ = address.partition("/")
+            if old in {address, without_length}:
+                return True
+        return False
 
     text = f"replace {old} with {new} on {interface}"
     correction = _correct_line(node, interface, is_wrong=has_old, text=text, new_line=f"address {new}")
@@ -127,15 +130,18 @@ def _vpn_interface(node: RecordedNode, suspect: Suspect) -> str:
     """Return the VPN interface of a route, or of a route in the table that a rule selects."""
     if suspect.state_class not in {StateClass.ROUTE, StateClass.RULE}:
         return ""
-    options = dict(pairwise(suspect.reset.commands[0].argv))
-    table = options.get("lookup")
+    value_after = dict(pairwise(suspect.reset.commands[0].argv))
+    table = value_after.get("lookup")
     if table == "local":  # Every interface with an address has routes in this table.
         return ""
     for route in node.host.routing.routes:
+        interface = route.options.get("dev", "")
+        if not _VPN.fullmatch(interface):
+            continue
         is_suspect_route = str(route.row) == suspect.quote
         is_in_selected_table = bool(table) and route.options.get("table") == table
-        if (is_suspect_route or is_in_selected_table) and _VPN.fullmatch(route.options.get("dev", "")):
-            return route.options["dev"]
+        if is_suspect_route or is_in_selected_table:
+            return interface
     return ""
 
 
@@ -149,9 +155,14 @@ def _in_files(
     assert node.network is not None
     path, line, place = _locate(node, number)
     uses_ifupdown = "ifupdown" in node.network.configuration.platform.name
+    new_lines = []
+    if uses_ifupdown:
+        new_lines = [new_line for new_line in lines if new_line]
+    # The text of a needed change is an instruction. Otherwise it is a statement about the file.
+    located_text = f"in {place}, {text}" if is_needed else f"{place} {text}"
     return LastingChange(
-        text=f"in {place}, {text}" if is_needed else f"{place} {text}",
-        lines=tuple(filter(None, lines)) if uses_ifupdown else (),
+        text=located_text,
+        lines=tuple(new_lines),
         owner=SettingOwner.NETWORK_FILE,
         path=path,
         cited=(line,) if line else (),
@@ -169,7 +180,8 @@ def _locate(node: RecordedNode, number: int) -> tuple[str, int, str]:
     else:
         name, _ = files.starts[0]
         line = 0
-    path = next(member.path for member in node.members if member.name == name)
+    paths = [member.path for member in node.members if member.name == name]
+    path = paths[0]
     if line:
         place = f"line {line} of {path}"
     elif len(files.starts) == 1:
@@ -196,8 +208,14 @@ def _at_boot(node: RecordedNode, change: DeviceChange) -> LastingChange:
 
 
 def _configured(device: Device, interface: str) -> HostInterface:
-    interfaces = device.network.interfaces if device.network else {}
-    return interfaces.get(interface) or HostInterface(name=interface)
+    """Return the settings of an interface in the files, which are empty if the files do not mention it."""
+    if device.network and interface in device.network.interfaces:
+        return device.network.interfaces[interface]
+    return HostInterface(name=interface)
+
+
+def _configured_addresses(device: Device, interface: str) -> Sequence[str]:
+    return _configured(device, interface).addresses or ()
 
 
 def _correct_line(
@@ -213,8 +231,8 @@ def _correct_line(
     # A line is responsible if the files no longer have the wrong value without it.
     numbers = [entry.number for entry in ledger.lines if interface in ledger.subjects(entry)]
     for number in reversed(numbers):
-        remaining = "\n".join(entry.text for entry in ledger.lines if entry.number != number)
-        parsed = read(remaining, platform=configuration.platform.name)
+        other_lines = [entry.text for entry in ledger.lines if entry.number != number]
+        parsed = read("\n".join(other_lines), platform=configuration.platform.name)
         if parsed is not None and not is_wrong(parsed.device):
             return _in_files(node, text, number=number, lines=[new_line])
     return _in_files(node, text, lines=[new_line])
@@ -226,7 +244,7 @@ def _add_address(node: RecordedNode, interface: str, address: str) -> LastingCha
     if node.network is None:
         return LastingChange(text=f"{text} in the network configuration, which the input does not contain")
     device = node.network.configuration.device
-    is_configured = address in (_configured(device, interface).addresses or ())
+    is_configured = address in _configured_addresses(device, interface)
     if depends_on_dhcp(device, interface):
         static = f"set `ipv4.method manual` for {interface}"
         text = static if is_configured else f"{text}, and {static}"
@@ -250,7 +268,7 @@ def _address(node: RecordedNode, change: DeviceChange) -> LastingChange | None:
         return replace_address(node, old_interface, old, new)
 
     def has_old(device: Device) -> bool:
-        return old in (_configured(device, old_interface).addresses or ())
+        return old in _configured_addresses(device, old_interface)
 
     if old:
         text = f"move {old} to {new_interface}" if new else f"remove {old} from {old_interface}"
@@ -260,11 +278,15 @@ def _address(node: RecordedNode, change: DeviceChange) -> LastingChange | None:
 
 
 def _changed_address(change: DeviceChange, verb: str) -> tuple[str, str]:
-    """Return the interface and the address of the last ``ip address`` command with a verb, or else ""."""
+    """Return the interface and the address of the last ``ip address`` command with a verb.
+
+    Both are empty strings if the change has no such command.
+    """
     for command in reversed(change.commands):
         if command.argv[1:3] == ("address", verb):
-            options = dict(pairwise(command.argv))
-            return options["dev"], str(ip_interface(command.argv[3]))
+            address = ip_interface(command.argv[3])  # The command is "ip address VERB ADDRESS ...".
+            value_after = dict(pairwise(command.argv))
+            return value_after["dev"], str(address)
     return "", ""
 
 
@@ -273,27 +295,36 @@ def _link_option(node: RecordedNode, change: DeviceChange) -> LastingChange | No
     assert node.network is not None
     if change.commands[0].argv[:3] == ("bridge", "vlan", "add"):
         return _tagged_vlans(node, change.commands[0])
-    device = node.network.configuration.device
     before = link_options(command.argv for command in change.undo)
     after = link_options(command.argv for command in change.commands)
     results = []
-    for key, wanted in after.items():
-        interface, option, _ = key
-        if option not in _OPTIONS or before.get(key, wanted) == wanted:
-            continue  # The option only accompanies the creation of an interface.
-        if not _configured(device, interface).flags:
-            continue  # The files do not mention the interface.
-        configured = configured_settings(device).get(key, "")
-        default = "1500" if option == "mtu" else ""
-        if configured == wanted:
-            text = f"already has the right {option} for {interface}"
-            results.append(_in_files(node, text, is_needed=False))
-        elif configured or wanted != default:
-            results.append(_set_option(node, interface, option, wanted, configured))
+    for key, new_value in after.items():
+        # An option that the undo commands do not revert only accompanies the creation of an interface.
+        is_changed = key in before and before[key] != new_value
+        if is_changed and (result := _compare_option(node, key, new_value)):
+            results.append(result)
     needed = [result for result in results if result.is_needed]
     if needed:
         return _combine(needed)
     return results[0] if results else None
+
+
+def _compare_option(node: RecordedNode, key: Key, new_value: str) -> LastingChange | None:
+    """Return the change that gives an option its new value at boot, or None if no file is responsible."""
+    assert node.network is not None
+    device = node.network.configuration.device
+    interface, option, _ = key
+    if option not in _OPTIONS:
+        return None
+    if not _configured(device, interface).flags:  # The files do not mention the interface.
+        return None
+    configured = configured_settings(device).get(key, "")
+    if configured == new_value:
+        return _in_files(node, f"already has the right {option} for {interface}", is_needed=False)
+    default = "1500" if option == "mtu" else ""
+    if not configured and new_value == default:  # The wrong value does not come from the files.
+        return None
+    return _set_option(node, interface, option, new_value, configured)
 
 
 def _combine(changes: list[LastingChange]) -> LastingChange:
@@ -313,20 +344,16 @@ def _tagged_vlans(node: RecordedNode, addition: LinuxCommand) -> LastingChange |
     """Compare the tagged VLANs that a bridge port lacks with the list of the port, or else of its bridge."""
     assert node.network is not None
     device = node.network.configuration.device
-    options = dict(pairwise(addition.argv))
-    port, wanted = options["dev"], options["vid"]
-    # A port inherits the list of its bridge unless it has its own list.
-    bridge = _configured(device, port).master
-    tagged_on_bridge = _listed_vlans(device, bridge) - {1}  # VLAN 1 is untagged by default.
-    inherits = tagged_on_bridge == _listed_vlans(device, port)
-    owner = bridge if inherits else port
+    value_after = dict(pairwise(addition.argv))
+    added_text = value_after["vid"]
+    owner = _owner_of_vlan_list(device, port=value_after["dev"])
     current = _listed_vlans(device, owner)
-    added = set(vlans(wanted) or ())
-    has_flags = addition.argv[-2:] != ("vid", wanted)  # A flag such as "pvid" follows the ID.
+    added = _vlan_set(added_text)
+    has_flags = addition.argv[-2:] != ("vid", added_text)  # A flag such as "pvid" follows the ID.
     if not current or not added or has_flags:
         return None
-    if added <= current:
-        return _in_files(node, f"already allows VLAN {wanted} on {owner}", is_needed=False)
+    if added.issubset(current):
+        return _in_files(node, f"already allows VLAN {added_text} on {owner}", is_needed=False)
 
     def has_old_list(edited: Device) -> bool:
         return _listed_vlans(edited, owner) == current
@@ -336,29 +363,44 @@ def _tagged_vlans(node: RecordedNode, addition: LinuxCommand) -> LastingChange |
         node,
         owner,
         is_wrong=has_old_list,
-        text=f"allow VLAN {wanted} on {owner}",
+        text=f"allow VLAN {added_text} on {owner}",
         new_line=f"bridge-vids {new_list}",
     )
+
+
+def _owner_of_vlan_list(device: Device, port: str) -> str:
+    """Return the bridge of a port if the port inherits its list of VLANs, and otherwise the port."""
+    bridge = _configured(device, port).master
+    tagged_on_bridge = _listed_vlans(device, bridge) - {1}  # VLAN 1 is untagged by default.
+    inherits = tagged_on_bridge == _listed_vlans(device, port)
+    return bridge if inherits else port
 
 
 def _listed_vlans(device: Device, name: str) -> set[int]:
     """Return the VLANs that the files list for a bridge, or the tagged VLANs that they give a port."""
     if name in device.bridges:
-        return set(vlans(str(device.bridges[name].settings.get("vlans", ""))) or ())
+        listed = device.bridges[name].settings.get("vlans", "")
+        return _vlan_set(str(listed))
     port = device.ports.get(name) or device.lags.get(name) or Port(name=name)
-    return set(vlans(port.allowed) or ()) - {port.native or 0}
+    untagged = port.native or 0
+    return _vlan_set(port.allowed) - {untagged}
+
+
+def _vlan_set(ranges: str) -> set[int]:
+    """Parse a list of VLANs. A malformed list counts as empty."""
+    return set(vlans(ranges) or ())
 
 
 def _set_option(
-    node: RecordedNode, interface: str, option: str, wanted: str, configured: str
+    node: RecordedNode, interface: str, option: str, new_value: str, configured: str
 ) -> LastingChange:
     """Return the change that replaces the ``configured`` value of an option, or adds it if that is empty."""
     keyword = _OPTIONS[option]
-    value = wanted
+    written_value = new_value
     if keyword.startswith("bridge-"):  # An interfaces file spells the flags of a bridge as words.
-        value = {"0": "no", "1": "yes"}.get(wanted, wanted)
-    text = f"set the {option} of {interface} to {wanted or 'none'}"
-    line = f"{keyword} {value}" if keyword else ""
+        written_value = {"0": "no", "1": "yes"}.get(new_value, new_value)
+    text = f"set the {option} of {interface} to {new_value or 'none'}"
+    line = f"{keyword} {written_value}" if keyword else ""
 
     def is_wrong(device: Device) -> bool:
         return bool(configured) and configured_settings(device).get(Key(interface, option)) == configured
@@ -369,7 +411,8 @@ def _set_option(
 
 def _hook(node: RecordedNode, change: DeviceChange) -> LastingChange | None:
     """Find the line that adds a route, a rule or another entry, by the words that identify the entry."""
-    tool, kind, verb, *words = [word for word in change.commands[0].argv if word != "-6"]
+    without_family = [word for word in change.commands[0].argv if word != "-6"]
+    tool, kind, verb, *words = without_family  # An example is "ip route add ...".
     is_addition = verb in {"add", "prepend"}
     number = _find_adding_line(node, tool, kind, _identifying_words(kind, words))
     if number is not None:
@@ -395,12 +438,26 @@ def _find_adding_line(node: RecordedNode, tool: str, kind: str, identity: set[st
 
 def _identifying_words(kind: str, arguments: list[str]) -> set[str]:
     """Return the arguments of a command that a line in a file must have to refer to the same entry."""
-    options = dict(pairwise(arguments))
-    words = {options[key] for key in ("from", "to", "via", "lookup", "table") if key in options}
+    value_after = dict(pairwise(arguments))
+    keywords = ("from", "to", "via", "lookup", "table")
+    values = [value_after[keyword] for keyword in keywords if keyword in value_after]
     if kind in {"route", "neigh"}:
+        values.append(_destination_in(arguments))
+    words = set()
+    for value in values:
+        # A file can omit the length of a host prefix, and the default table and selector.
+        word = value.removesuffix("/32")
+        if word not in {"main", "all"}:
+            words.add(word)
+    if not words:  # Only the interface can identify the entry.
+        words.add(value_after.get("dev", ""))
+    return words
+
+
+def _destination_in(arguments: list[str]) -> str:
+    """Return the destination of a route or a neighbour entry, or an empty string if there is none."""
+    for word in arguments:
         # The destination has no keyword. It is the first argument that is not a keyword itself.
-        values = [word for word in arguments if word == "default" or not word.isalpha()]
-        words.add(values[0] if values else "")
-    # A file can omit the length of a host prefix, and the default table and selector.
-    words = {word.removesuffix("/32") for word in words} - {"main", "all"}
-    return words or {options.get("dev", "")}
+        if word == "default" or not word.isalpha():
+            return word
+    return ""

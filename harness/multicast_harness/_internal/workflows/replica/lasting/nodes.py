@@ -47,10 +47,14 @@ class RecordedNode:
 
     def interfaces(self, paths: Sequence[Path]) -> list[str]:
         """Return the names of the interfaces that have this host's addresses in some paths."""
-        used = set()
+        local_ips = set()
         for path in paths:
-            used.add(path.source if path.sender == self.host.name else path.receiver_address)
-        return sorted({link.name for link, address in self.host.addresses if address.value.ip in used})
+            if path.sender == self.host.name:
+                local_ips.add(path.source)
+            else:
+                local_ips.add(path.receiver_address)
+        names = {link.name for link, address in self.host.addresses if address.value.ip in local_ips}
+        return sorted(names)
 
     @cached_property
     def zones(self) -> tuple[FirewallZone, ...]:
@@ -58,14 +62,17 @@ class RecordedNode:
         for member in self.members:
             if member.command == "firewall-cmd --list-all-zones":
                 output = read_output(member.text(), member.name, command=member.command)
-                return next((fact.zones for fact in output.facts if isinstance(fact, FirewallRules)), ())
+                firewalls = [fact for fact in output.facts if isinstance(fact, FirewallRules)]
+                return firewalls[0].zones if firewalls else ()
         return ()
 
     @cached_property
     def network(self) -> BootNetwork | None:
         """The configuration of the interfaces, or None if the input has no usable network files."""
         members = network_files(self.members)
-        files = join_network_files("", members) if members else None
+        if not members:
+            return None
+        files = join_network_files("", members)
         if not files:
             return None
         configuration = read(files.text(), files.name)

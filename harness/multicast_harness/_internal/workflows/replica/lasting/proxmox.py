@@ -62,7 +62,8 @@ def open_firewall(
         is_shared=is_shared,
     )
     # No rule can precede the blacklist.
-    if exemption is None or any(map(_is_set, sources)):
+    cites_address_set = any(_is_set(source) for source in sources)
+    if exemption is None or cites_address_set:
         return correction
     lines = _accept_lines(exemption, paths, drops)
     if not lines:
@@ -101,15 +102,19 @@ def _responsible_lines(drops: dict[str, CompiledRule]) -> tuple[str, list[Source
     in_host_file = []
     for drop in drops.values():
         in_host_file += [source for source in drop.origins if source.section.startswith("host rules")]
-    if in_host_file:
-        file, sources = in_host_file[0].file, in_host_file
-    else:
-        file, sources = _CLUSTER_FILE, []
+    is_shared = not in_host_file
+    sources: list[SourceLine]
+    if is_shared:
+        file = _CLUSTER_FILE
+        sources = []
         for direction in sorted(drops):
             sources += drops[direction].origins[:1]
+    else:
+        file = in_host_file[0].file
+        sources = in_host_file
     # The line that enables the firewall is the origin of its default policy, but is not wrong.
     cited = [source for source in sources if not source.text.startswith("enable")]
-    return file, cited, not in_host_file
+    return file, cited, is_shared
 
 
 def _is_set(source: SourceLine) -> bool:
@@ -141,10 +146,13 @@ def _first_match(node: RecordedNode, compiled: Sequence[CompiledRule], path: Pat
     }
     tool = "iptables" if path.source.version == 4 else "ip6tables"
     for rule in compiled:
-        if rule.direction != direction or (rule.accepts and not rule.is_known):
+        is_uncertain_accept = rule.accepts and not rule.is_known
+        if rule.direction != direction or is_uncertain_accept:
             continue
+        # The parser for iptables evaluates the rule, so the rule is written as a listing with one table.
         (line,) = parse_rule_lines(tool, ["*filter", rule.text(for_cluster=True)])
-        if all(line.parsed[0].can_match(tested, values) for tested, values in packet.items()):
+        parsed = line.parsed[0]
+        if all(parsed.can_match(field, values) for field, values in packet.items()):
             return rule
     return None
 
@@ -152,8 +160,12 @@ def _first_match(node: RecordedNode, compiled: Sequence[CompiledRule], path: Pat
 def _accept_lines(
     exemption: Exemption, paths: Sequence[Path], directions: Collection[str]
 ) -> tuple[str, ...]:
-    """Return rules that name all nodes, and are therefore the same on each node."""
-    if any(opening.message_types or opening.is_fragment for opening in exemption.openings):
+    """Return rules that name all nodes, and are therefore the same on each node.
+
+    Return no rules if the exemption is for certain message types or for fragments.
+    """
+    needs_raw_rules = any(opening.message_types or opening.is_fragment for opening in exemption.openings)
+    if needs_raw_rules:
         return ()
     lines = []
     for direction in sorted(directions):
