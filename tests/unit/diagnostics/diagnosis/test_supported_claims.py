@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 from multicast_harness import diagnose_case
-from multicast_harness._internal.diagnostics.diagnosis import diagnose
+from multicast_harness._internal.diagnostics.diagnosis import diagnose, risks
 from multicast_harness._internal.diagnostics.diagnosis import facts as f
 from multicast_harness._internal.diagnostics.diagnosis.advice import (
     with_fitting_remedy,
@@ -79,6 +79,59 @@ def test_querier_fault_is_a_risk_only_after_the_cluster_has_outlived_it(
         facts.append(replace(fact, is_whole=is_whole) if is_log else fact)
     (cause,) = (cause for cause in diagnose(facts) if cause.key == "querier-zero-source")
     assert (cause.certainty, cause.is_risk) == (certainty, certainty == "note")
+    assert cause.may_be_new == cause.is_risk  # The input does not date the settings of a bridge.
+
+
+def switch(header):
+    ports = "".join(
+        f"interface GigabitEthernet1/0/{n}\n description n{n}\n switchport access vlan 40\n!\n"
+        for n in (1, 2)
+    )
+    return f"{header}\nversion 15.2\nhostname cedar\nip igmp snooping\nvlan 40\n{ports}end\n"
+
+
+CHANGED = "! Last configuration change at {} 2025 by admin"
+CLOCK = "cedar#show clock\n12:00:30.000 UTC Wed Mar 5 2025\n"
+NO_QUERIER = "cedar#show ip igmp snooping querier\nVlan      IP Address               IGMP Version   Port\n"
+
+
+@pytest.mark.parametrize(
+    ("transport", "header", "output", "exit_code"),
+    [
+        ("udp", "!", "", 7),
+        ("udp", CHANGED.format("11:58:00 UTC Wed Mar 5"), CLOCK, 7),
+        ("udp", CHANGED.format("10:00:00 UTC Wed Mar 5"), "", 7),
+        ("udp", CHANGED.format("10:00:00 UTC Wed Mar 5"), CLOCK, 0),
+        ("udp", CHANGED.format("10:00:00 PST Mon Feb 3"), "", 0),
+        (
+            "udp",
+            CHANGED.format("10:00:00 UTC Mon Feb 3"),
+            "cedar#show clock\n10:02:00 UTC Mon Feb 3 2025\n",
+            7,
+        ),
+        ("udp", CHANGED.format("10:00:00 UTC Mon Feb 3"), NO_QUERIER, 7),
+        ("udp", "! Last configuration change at 00:10:05 UTC Mon Mar 1 1993", "", 7),
+        ("udpu", "!", "", 0),
+    ],
+    ids=[
+        *("no date", "minutes", "hours without a clock", "hours", "weeks", "slow clock"),
+        *("querier elsewhere", "unset clock", "unicast"),
+    ],
+)
+def test_missing_querier_passes_only_if_it_is_known_to_be_old(
+    read, monkeypatch, transport, header, output, exit_code
+):
+    monkeypatch.setattr(risks, "_undisturbed_period_s", lambda _: 2 * 86400.0)
+    joined = log(
+        "n1", "[TOTEM ] A new membership (1.9) was formed. Members joined: 2", "[QUORUM] Members[2]: 1 2"
+    )
+    outputs = {"journal": joined, "state": status(2, "Wed Mar  5 12:00:00"), "cedar": switch(header)}
+    if output:
+        outputs["cedar-state"] = output
+    reading = read(config(f"transport: {transport}"), **outputs)
+    assert reading.exit_code == exit_code
+    assert any(cause.is_risk for cause in reading.causes) == (transport == "udp")
+    assert any(cause.may_be_new for cause in reading.causes) == (exit_code == 7)
 
 
 @pytest.mark.parametrize(

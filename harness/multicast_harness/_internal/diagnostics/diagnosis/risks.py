@@ -3,6 +3,9 @@
 A fault of IGMP or MLD stops multicast one membership interval after it begins. If the ring has been complete
 for much longer, the finding is a risk rather than a cause. An idle ring sends only its unicast token and does
 not notice the loss, so the required time depends on whether the ring is known to carry messages.
+
+The history of the ring does not show when the fault began. Unless other evidence dates the fault, the
+memberships may be about to expire, so the risk makes the result unverified.
 """
 
 from __future__ import annotations
@@ -13,6 +16,15 @@ from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause,
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import Bond, KnetLink, TotemCounters
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import NodeLog
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.snooping import (
+    NoQuerier,
+    QuerierSeen,
+    RouterPorts,
+)
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.switch_state import (
+    LastConfigured,
+    SwitchClock,
+)
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import RunningDaemons
 from multicast_harness._internal.diagnostics.diagnosis.incidents.current_state import (
     collection_time,
@@ -20,9 +32,13 @@ from multicast_harness._internal.diagnostics.diagnosis.incidents.current_state i
 )
 from multicast_harness._internal.diagnostics.diagnosis.incidents.text import format_duration
 from multicast_harness._internal.diagnostics.diagnosis.patterns import EXPIRY_RANGE_S
+from multicast_harness._internal.diagnostics.diagnosis.ranking import cited_facts
 from multicast_harness._internal.diagnostics.diagnosis.review.health import shows_all_members
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_state import host_states
+from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.probe_findings import (
+    find_long_loss_free_run,
+)
 from multicast_harness._internal.diagnostics.diagnosis.topics.simulation import QUERIER_CAUSES
 
 _IGMP_FILTERS = ("host-firewall-igmp", "port-filters-igmp")
@@ -32,6 +48,10 @@ _IDLE_RING_S = 86400.0
 """The time within which even a quiet cluster sends a message."""
 _BUSY_INTERVAL_S = 10.0
 """The longest mean interval between the messages of a ring that counts as busy."""
+_CLOCK_MARGIN_S = 86400.0
+"""The allowance for the unknown time zone and drift of a switch's clock."""
+_MAX_CONFIGURATION_AGE_S = 5 * 365 * 86400.0
+"""An older date probably comes from a clock that was never set, and that started in a year such as 1993."""
 
 
 def as_risk(cause: Cause, case: FactIndex) -> Cause:
@@ -43,7 +63,49 @@ def as_risk(cause: Cause, case: FactIndex) -> Cause:
         return cause
     objection = Evidence(text=reason, facts=(), weight=Weight.AGAINST)
     kind = replace(cause.kind, fault=False)
-    return replace(cause, kind=kind, is_risk=True, against=(*cause.against, objection))
+    may_be_new = cause.key in EXPIRY_CAUSES and not _is_old(cause, case)
+    return replace(cause, kind=kind, is_risk=True, may_be_new=may_be_new, against=(*cause.against, objection))
+
+
+def _is_old(cause: Cause, case: FactIndex) -> bool:
+    """Return whether the input shows that a cause has existed for long enough to expire the memberships."""
+    if find_long_loss_free_run(case) is not None:
+        return True
+    interval_s = _membership_interval_s(case)
+    cited = cited_facts(cause)
+    if any(isinstance(fact, NoQuerier) and (fact.heard_for_s or 0) >= interval_s for fact in cited):
+        return True
+    # The querier state of a switch can result from a recent change on a device that is not in the input.
+    if any(isinstance(fact, NoQuerier | QuerierSeen | RouterPorts) for fact in cited):
+        return False
+    # Any snooping switch or bridge may have been the querier. The input has no dates for a host's settings.
+    devices = {fact.where for fact in (*cited, *case.snooping_switches)}
+    return all(_configuration_age_s(device, case) >= 2 * interval_s for device in devices)
+
+
+def _configuration_age_s(switch: str, case: FactIndex) -> float:
+    """Return the least time from the last change of a switch until the collection, or 0 if it is unknown."""
+    changes = [fact.time for fact in case.all(LastConfigured) if fact.where == switch]
+    now_s = collection_time(case.timeline, case.facts)
+    if not changes or now_s is None or not case.timeline.has_year:
+        return 0.0
+    changed = max(changes, key=lambda time: time.local_s)
+    age_s = now_s - (changed.local_s - (changed.utc_offset_s or 0))
+    if age_s > _MAX_CONFIGURATION_AGE_S:
+        return 0.0
+    clocks = [fact.time for fact in case.all(SwitchClock) if fact.where == switch]
+    if not clocks or changed.utc_offset_s is None or case.timeline.utc_offset_s is None:
+        age_s -= _CLOCK_MARGIN_S
+    # The switch's own clock corrects a wrong date, but it may have been read long after the collection.
+    for clock in clocks:
+        age_s = min(age_s, clock.local_s - changed.local_s)
+    return age_s
+
+
+def _membership_interval_s(case: FactIndex) -> float:
+    """Return the longest time for which a switch keeps a membership without a report."""
+    intervals_s = [switch.membership_s or 0.0 for switch in case.snooping_switches]
+    return max([EXPIRY_RANGE_S[1], *intervals_s])
 
 
 def _why_outlived(cause: Cause, case: FactIndex) -> str:
@@ -89,9 +151,8 @@ def _proven_multicast_period_s(case: FactIndex) -> float | None:
     if not (is_whole_now(case.facts, traffic) and case.derived(shows_all_members)):
         return None
     period_s = _undisturbed_period_s(case)
-    intervals_s = [switch.membership_s or 0.0 for switch in case.snooping_switches]
     # A router port can outlast the last query by one interval, and the membership lasts for another.
-    required_s = 2 * max([EXPIRY_RANGE_S[1], *intervals_s])
+    required_s = 2 * _membership_interval_s(case)
     if not _is_busy(case, period_s):
         required_s = max(required_s, _IDLE_RING_S)
     return period_s if period_s >= required_s else None

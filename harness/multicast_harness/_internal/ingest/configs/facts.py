@@ -9,6 +9,7 @@ from ipaddress import IPv4Interface
 from itertools import islice
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.ports import PortTable
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.switch_state import LastConfigured
 from multicast_harness._internal.diagnostics.diagnosis.facts import (
     Fact,
     Family,
@@ -26,6 +27,7 @@ from multicast_harness._internal.ingest.outputs.base.log_lines import is_log_lin
 from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput, Section
 from multicast_harness._internal.ingest.outputs.base.symptoms import NOT_UNDERSTOOD, is_prose
 from multicast_harness._internal.ingest.outputs.base.text import Line, parse_prompt
+from multicast_harness._internal.ingest.outputs.switching.switch_time import parse_change_time
 from multicast_harness._internal.secrets import redact_lines
 from multicast_harness._internal.site.devices import Device, State, Value
 from multicast_harness._internal.site.switchports import switchports
@@ -148,6 +150,13 @@ def _section(found: Configuration, lines: Sequence[Line], *, is_fragment: bool) 
     )
 
 
+def _change_times(found: Configuration) -> Iterator[LastConfigured]:
+    for line in found.ledger.lines:
+        if time := parse_change_time(line.text):
+            at = Place(source=found.ledger.source, line=line.number)
+            yield LastConfigured(where=found.device.host, at=at, time=time)
+
+
 def _renumber(fact: Fact, numbers: tuple[int, ...]) -> Fact:
     """Convert the line number of a fact so that it refers to the whole input instead of one configuration."""
     if isinstance(fact, PortTable):
@@ -211,6 +220,7 @@ def _device_facts(found: Configuration) -> Iterator[Fact]:
         yield from host_facts(found)
         yield from cluster_facts(found)
         return
+    yield from _change_times(found)
     places = _IgmpPlaces(found)
     for vlan in islice(_vlans(found.device), _MAX_VLANS) if _vlans(found.device) else (None,):
         if (snooping := _snooping(found.device, vlan, places.of(vlan))).on is not None:

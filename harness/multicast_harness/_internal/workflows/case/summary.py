@@ -254,6 +254,8 @@ def _action(reading: Reading, fix: CaseFix | None) -> str:
 def _action_without_fix(reading: Reading, *, can_collect: bool) -> str:
     if reading.faults:
         return f"To fix it, {reading.faults[0].kind.remedy} (this fix has not been verified)."
+    if new := next((cause for cause in reading.causes if cause.may_be_new), None):
+        return f"Run omping for 10 minutes, and add its output. To remove the risk, {new.kind.remedy}."
     if reading.exit_code is ExitCode.UNVERIFIED and can_collect:
         return f"Run {_COLLECT}, because the input that is listed under the assumptions could hide a fault."
     if reading.exit_code is ExitCode.UNVERIFIED:

@@ -153,6 +153,17 @@ class SwitchClock(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class LastConfigured(DescribedFact):
+    """The time of the last change that the header of a switch's configuration states."""
+
+    time: SwitchTime
+
+    def describe(self) -> str:
+        """State that the time is known."""
+        return "the configuration states the time of its last change"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class SwitchUptime(DescribedFact):
     """The time for which a switch had been running when the output was collected."""
 

@@ -127,6 +127,7 @@ def review(facts: Iterable[f.Fact], causes: Sequence[Cause], gaps: Iterable[Gap]
     located = {site.host for cause in faults for site in cause.sites}
     found += host_gaps(case, located, {fact for cause in faults for fact in cited_facts(cause)})
     found += degradation_gaps(case, faults)
+    found += () if faults else _possibly_new_risks(case, causes)
     return Review(
         checked=tuple(dict.fromkeys(fact.subject for fact in case.facts if fact.subject)),
         not_checked=tuple(dict.fromkeys(gap.reason for gap in found if gap.kind is GapKind.NOT_CHECKED)),
@@ -134,6 +135,17 @@ def review(facts: Iterable[f.Fact], causes: Sequence[Cause], gaps: Iterable[Gap]
         assumed=(*(replace(gap, kind=GapKind.NOT_UNDERSTOOD) for gap in assumed), *guessed),
         guesses=tuple(map(replace_unprintable, dict.fromkeys(describe_flow_guesses(case)))),
     )
+
+
+def _possibly_new_risks(case: FactIndex, causes: Sequence[Cause]) -> Iterator[Gap]:
+    """Yield a gap for each risk that may have begun too recently to have stopped multicast."""
+    for cause in causes:
+        if cause.may_be_new:
+            # A risk needs a status output, so that line is quoted if no evidence has a line.
+            facts = (*cause.supports[0].facts, *case.all(f.ClusterSeen))
+            place = next((fact.at for fact in facts if fact.at is not None), None)
+            reason = f"the cluster works, but multicast may stop within minutes if this is new: {cause.title}"
+            yield Gap(kind=GapKind.INCONCLUSIVE, reason=reason, at=place)
 
 
 def _unrelated_rate_limits(case: FactIndex) -> set[f.Place | None]:

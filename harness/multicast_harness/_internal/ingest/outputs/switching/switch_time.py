@@ -29,6 +29,10 @@ _CISCO_CLOCK = re.compile(
     rf"\s*(?P<mark>[*.])?(?P<time>\d\d:\d\d:\d\d(?:\.\d+)?) (?P<zone>\S+) \w{{3}} (?P<day>{_MONTH} +\d\d?) "
     r"(?P<year>\d{4})$"
 )
+_LAST_CHANGE = re.compile(
+    r"(?:! ?Last configuration change at|!Running configuration last done at:|## Last (?:commit|changed):)"
+    r"(?P<time> .*)"
+)
 _UPTIME = re.compile(r"\s*(?:\S+ uptime is|Uptime:) +(?P<span>\d.*)")
 _CLOCK_DETAIL = re.compile(
     r"(?i)\s*(?:(?:time|clock) ?(?:zone|source)|(?:fpc\d+|localre|current time|system booted):"
@@ -73,6 +77,13 @@ def _parse_time(text: str) -> SwitchTime | None:
         text = f"{cisco['mark'] or ''}{cisco['day']} {cisco['year']} {cisco['time']} {cisco['zone']}"
     stamp = STAMP.search(text)
     return convert_stamp(stamp, Clock(None)) if stamp else None
+
+
+def parse_change_time(text: str) -> SwitchTime | None:
+    """Parse the comment that dates a configuration. Return None for any other line, or without a year."""
+    comment = _LAST_CHANGE.match(text)
+    time = _parse_time(comment["time"].partition(" by ")[0]) if comment else None
+    return time if time is not None and time.has_year and time.is_set else None
 
 
 def _clock(sheet: ParseContext) -> None:
