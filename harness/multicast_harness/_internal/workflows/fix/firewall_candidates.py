@@ -101,6 +101,27 @@ def firewall_changes(entries: Mapping[str, Nodes], plan: Plan | None) -> Iterato
                 yield CandidateChange(text=text, risk=Risk.NONE, changes=changes, permits=proposal.permits)
 
 
+def accept_port(entries: Mapping[str, Nodes], plan: Plan, protocol: int, port: int) -> Iterator[Change]:
+    """Yield the changes with which the firewalls of nodes accept IPv4 packets to one port."""
+    # A node is only the client of a TCP connection, and connection tracking accepts the replies.
+    directions = _OUT if protocol == TCP else (*_IN, *_OUT)
+    proposal = _ports(f"port {port}", protocol, (port,), directions, 4, ())
+    for name, nodes in entries.items():
+        if nodes.firewall is not None:
+            samples = tuple(_samples(plan, set(device_names(name, nodes.count)), proposal))
+            chains = _chains_to_open(dict(_rulesets(nodes.firewall)), proposal, samples)
+            yield from _changes([name], nodes.firewall, proposal, chains)
+
+
+def filtering_tables(firewall: Firewall) -> set[tuple[str, str]]:
+    """Return the family and name of each table that filters the IPv4 packets of its own host."""
+    tables = set()
+    for _, ruleset in _rulesets(firewall):
+        for family, table, _ in _filtering_chains(ruleset, 4, (*_IN, *_OUT)):
+            tables.add((family, table))
+    return tables
+
+
 def _rulesets(firewall: Firewall) -> Iterator[tuple[str, Ruleset]]:
     """Yield the ruleset of each tool, omitting tools whose rules cannot be loaded."""
     for tool in Firewall.model_fields:

@@ -49,7 +49,7 @@ RUNNING_STATE = Platform(
 _USED, _UNKNOWN = LineStatus.USED, LineStatus.NOT_UNDERSTOOD
 _KINDS = {kind.value: kind for kind in Kind}
 _PLAIN_KINDS = frozenset({"", "veth", "tun", "dummy"})
-_SHAPERS = frozenset({"netem", "tbf", "htb", "hfsc", "cake", "blackhole", "plug", "ingress", "clsact"})
+SHAPERS = frozenset({"netem", "tbf", "htb", "hfsc", "cake", "blackhole", "plug", "ingress", "clsact"})
 _HOST_SYSCTLS = {"igmp_max_memberships": "net.ipv4", "bridge-nf-call-iptables": "net.bridge"}
 _INTERFACE_SYSCTLS = frozenset({"rp_filter", "force_igmp_version"})
 
@@ -315,7 +315,7 @@ class _Builder:
                 self._host.device.static_groups.append(StaticGroup(group=group, vlan=vlan, ports=(port,)))
         for queue in self._listings.queues:
             kind, name = text_of(queue, "kind"), text_of(queue, "dev")
-            if kind in _SHAPERS and name in self._interfaces:
+            if kind in SHAPERS and name in self._interfaces:
                 self._write(f"tc qdisc add dev {name} {kind}", name, status=_UNKNOWN)
 
     def _add_sysctls(self) -> None:

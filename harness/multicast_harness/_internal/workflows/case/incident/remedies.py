@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import json
 import math
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.analysis.verdicts.phrases import listed
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP
 from multicast_harness._internal.plan.types.fencing import FencingKind
 from multicast_harness._internal.reporting.case import IncidentFactor
 from multicast_harness._internal.workflows.audit.model import RemedyKind, Trial
@@ -16,6 +19,7 @@ from multicast_harness._internal.workflows.case.incident.outcome import Outcome
 from multicast_harness._internal.workflows.case.incident.runs import Run, Setup
 from multicast_harness._internal.workflows.case.incident.script import PRIORITY_DSCP
 from multicast_harness._internal.workflows.fix.cluster_candidates import permitted_tokens
+from multicast_harness._internal.workflows.fix.firewall_candidates import accept_port
 
 R = RemedyKind
 _ROUND_TOKENS_S = (5, 10, 20)
@@ -95,7 +99,8 @@ def list_remedies(fault: Run, logged: Outcome, imported: ReplayNetwork) -> Itera
         if candidate.edits:
             yield candidate, ""
         if candidate.kind in {R.INDEPENDENT_LINK, R.QUORUM_DEVICE}:
-            yield from _with_open_firewalls(candidate, network)
+            for extended in _with_firewall_rules(candidate, network):
+                yield extended, ""
     if script.has_transfer:
         text = f"Mark corosync's packets with DSCP {PRIORITY_DSCP}, and serve them first in every queue."
         edit = ("traffic", network.cluster.name, "dscp"), PRIORITY_DSCP
@@ -106,14 +111,36 @@ def list_remedies(fault: Run, logged: Outcome, imported: ReplayNetwork) -> Itera
         yield from _longer_tokens(fault, imported)
 
 
-def _with_open_firewalls(candidate: Candidate, network: ReplayNetwork) -> Iterator[tuple[Candidate, str]]:
-    """Yield a remedy that needs a new subnet or port again, in case the nodes' firewalls drop its traffic."""
+def _with_firewall_rules(candidate: Candidate, network: ReplayNetwork) -> Iterator[Candidate]:
+    """Yield a remedy that needs a new subnet or port again, with rules that accept its traffic."""
     nodes = network.audited.variant.scenario.network.nodes
-    edits = [(("network", "nodes", name, "firewall"), None) for name in nodes if nodes[name].firewall]
-    if edits:
-        text = f"{candidate.text.removesuffix('.')}, and accept its traffic in the firewalls."
-        drawback = "the current firewall rules drop the new traffic, so this fix was tested without them"
-        yield replace(candidate, text=text, edits=(*candidate.edits, *edits)), drawback
+    if not any(node.firewall for node in nodes.values()):
+        return
+    try:
+        repaired = network.revised(candidate.edits)
+    except ScenarioError:  # The remedy does not suit this site.
+        return
+    cluster = repaired.cluster
+    if candidate.kind is R.QUORUM_DEVICE and cluster.quorum.device is not None:
+        protocol, port = TCP, cluster.quorum.device.port
+        traffic = f"connections to TCP port {port}"
+    else:
+        number = _new_link(network, repaired)
+        link = next(link for link in cluster.knet.links if link.number == number)
+        protocol, port = UDP, cluster.port_of(link)
+        traffic = f"UDP port {port}"
+    edits = list(candidate.edits)
+    for place, rules in accept_port(nodes, repaired.audited.plan, protocol, port):
+        edits.append((place, json.loads(rules)))
+    text = f"{candidate.text.removesuffix('.')}, and accept {traffic} in the firewalls."
+    yield replace(candidate, text=text, edits=tuple(edits))
+
+
+def _new_link(before: ReplayNetwork, after: ReplayNetwork) -> int:
+    """Return the number of the corosync link that a remedy has added or moved."""
+    node = after.cluster.hosts[0]
+    changed = after.endpoints(node).items() - before.endpoints(node).items()
+    return max(number for number, _ in changed)
 
 
 def _outage_s(fault: Run) -> float:
@@ -191,9 +218,7 @@ def remedy_settings(trial: RemedyTrial, before: ReplayNetwork) -> dict[str, obje
             values_s = {"token_ms": times.token_s, "token_coefficient_ms": times.token_coefficient_s}
             return {key: round(value_s * 1000) for key, value_s in values_s.items() if value_s is not None}
         case R.INDEPENDENT_LINK:
-            node = after.cluster.hosts[0]
-            changed = after.endpoints(node).items() - before.endpoints(node).items()
-            return {"link": max(number for number, _ in changed)}
+            return {"link": _new_link(before, after)}
         case R.PRIORITY:
             return {"dscp": PRIORITY_DSCP}
     return {}

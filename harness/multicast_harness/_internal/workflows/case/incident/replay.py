@@ -82,7 +82,8 @@ def replay_incident(
         if not uses_lab:
             remark = _PREDICTION.format("labs are turned off")
         elif trigger is not None or experiment.is_match:
-            predicted = describe_experiment(experiment, site, _PREDICTION.format("no lab has confirmed it"))
+            unconfirmed = _PREDICTION.format("no lab has confirmed it")
+            predicted = describe_experiment(experiment, site, reading.facts, unconfirmed)
             before_lab(_with_status(predicted, None, trigger))
             experiment.confirm(lab_within_s)
             is_open = defers_hypotheses and not experiment.is_match
@@ -104,7 +105,7 @@ def replay_incident(
     if experiment is None or experiment.fault is None:
         status = status or ReplayStatus.NOT_ATTEMPTED
         return Replay(report=IncidentReport(status=status, text=remark, trigger=trigger))
-    return _with_status(describe_experiment(experiment, site, remark), status, trigger)
+    return _with_status(describe_experiment(experiment, site, reading.facts, remark), status, trigger)
 
 
 def _require_open_question(reading: Reading, incident: Incident, *, has_trigger: bool) -> None:

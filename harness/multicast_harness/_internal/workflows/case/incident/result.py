@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.reporting.case import (
     CaseFix,
@@ -15,10 +16,12 @@ from multicast_harness._internal.reporting.case import (
     ReplayRemedy,
     ReplayStatus,
 )
+from multicast_harness._internal.terminal import replace_unprintable
 from multicast_harness._internal.workflows.audit.impact import describe
 from multicast_harness._internal.workflows.audit.model import RemedyKind
 from multicast_harness._internal.workflows.audit.remedies import Candidate, remedy_change
 from multicast_harness._internal.workflows.case.change import patch_steps, with_applied_change
+from multicast_harness._internal.workflows.case.incident.doubts import find_omissions
 from multicast_harness._internal.workflows.case.incident.experiment import Experiment
 from multicast_harness._internal.workflows.case.incident.remedies import (
     RemedyTrial,
@@ -29,10 +32,12 @@ from multicast_harness._internal.workflows.case.incident.runs import MODEL, Run,
 from multicast_harness._internal.workflows.case.incident.script import LOGGED
 from multicast_harness._internal.workflows.case.repair import command_steps
 from multicast_harness._internal.workflows.emit.hosts import commands_between
+from multicast_harness._internal.workflows.trial import edited
 
 SOURCE = "replay"
 """The location label for assumptions about the replay itself."""
 _PREDICTED = "the model predicts that this fix survives the replay, but no lab has confirmed it"
+_BUILT_IN = "the fix is not verified, because corosync is not installed and the built-in node stood in for it"
 _INFERRED = "this fix survives the replay of an inferred trigger, but the real trigger is unknown"
 
 
@@ -104,18 +109,22 @@ class Replay:
         return replace(report, fix=self.precaution, summary=replace(report.summary, action=action))
 
 
-def describe_experiment(experiment: Experiment, site: Site, remark: str) -> Replay:
+def describe_experiment(experiment: Experiment, site: Site, facts: FactIndex, remark: str) -> Replay:
     """Return the result of an experiment that has at least one run. ``remark`` explains a missing lab."""
     fault, chosen = experiment.fault, experiment.chosen
     assert fault is not None
     script, differences = fault.setup.script, experiment.differences(fault)
     status = ReplayStatus.PREDICTED if fault.backend == MODEL else ReplayStatus.REPRODUCED
     fix = precaution = None
+    omissions = []
+    if chosen is not None and chosen.confirmed is not None:
+        omissions = find_omissions(chosen, site, facts)
     if chosen is not None and script.trigger.origin == LOGGED:
-        fix = _fix(chosen, fault, site)
+        fix = _fix(chosen, fault, site, omissions)
     elif chosen is not None and not differences:
         notes = tuple(filter(None, (chosen.drawback, _INFERRED)))
-        precaution = replace(_fix(chosen, fault, site), is_verified=False, tested_in=MODEL, notes=notes)
+        precaution = _fix(chosen, fault, site, omissions)
+        precaution = replace(precaution, is_verified=False, tested_in=MODEL, notes=notes)
     remedies = []
     for trial in [] if differences else experiment.remedies:
         remedy = _remedy(trial, fault)
@@ -132,19 +141,19 @@ def describe_experiment(experiment: Experiment, site: Site, remark: str) -> Repl
         differences=tuple(differences),
         remedies=tuple(remedies),
     )
-    reasons = _stand_ins(fault)
+    stand_ins = [AssumptionCode.REPLICA_STAND_IN.assumption(file=SOURCE, reason=r) for r in _stand_ins(fault)]
     return Replay(
         report=report,
         fix=fix,
         precaution=precaution,
-        assumptions=tuple(AssumptionCode.REPLICA_STAND_IN.assumption(file=SOURCE, reason=r) for r in reasons),
+        assumptions=(*omissions, *stand_ins),
         fault=None if differences else fault,
         remedy=chosen,
     )
 
 
 def _proof(fix: CaseFix) -> str:
-    return "this fix survives the replay" if fix.is_verified else "this fix is only a prediction"
+    return "this fix survives the replay" if fix.is_verified else "this fix has not been verified"
 
 
 def _where(run: Run) -> str:
@@ -207,18 +216,35 @@ def _remedy(trial: RemedyTrial, fault: Run) -> ReplayRemedy:
     )
 
 
-def _fix(trial: RemedyTrial, fault: Run, site: Site) -> CaseFix:
+def _doubts(trial: RemedyTrial, fault: Run, omissions: Sequence[Assumption]) -> Iterator[str]:
+    """Yield the reasons why a remedy that survives the replay is not verified."""
+    if fault.backend == MODEL or trial.confirmed is None:
+        yield _PREDICTED
+    elif not has_corosync():
+        yield _BUILT_IN
+    if omissions:
+        more = f", and {len(omissions) - 1} more among the assumptions" if len(omissions) > 1 else ""
+        yield replace_unprintable(
+            "the fix is not verified, because input that the replay omits may affect it: "
+            f"{omissions[0].location} ({omissions[0].reason}){more}"
+        )
+
+
+def _fix(trial: RemedyTrial, fault: Run, site: Site, omissions: Sequence[Assumption]) -> CaseFix:
     before, after = fault.setup.network.audited, trial.setup.network.audited
-    is_verified = fault.backend != MODEL and trial.confirmed is not None
+    doubts = tuple(_doubts(trial, fault, omissions))
     fix = CaseFix(
         text=_clause(trial.candidate),
-        is_verified=is_verified,
-        tested_in="replica" if is_verified else MODEL,
-        notes=tuple(filter(None, (trial.drawback, "" if is_verified else _PREDICTED))),
+        is_verified=not doubts,
+        tested_in=MODEL if trial.confirmed is None else "replica",
+        notes=tuple(filter(None, (trial.drawback, *doubts))),
         change=remedy_change(trial.candidate, before, after),
     )
     if fix.change.is_manual:
-        return fix
+        # No command adds a link or a host, but the firewall rules that they need have commands.
+        rules = [(place, value) for place, value in trial.candidate.edits if place[3:4] == ("firewall",)]
+        parts = commands_between(before.variant.scenario, edited(before.variant, rules).scenario)
+        return replace(fix, steps=command_steps(parts))
     parts = commands_between(before.variant.scenario, after.variant.scenario, "", (before.plan, after.plan))
     fix = with_applied_change(replace(fix, steps=command_steps(parts)), site)
     return fix if fix.steps else replace(fix, steps=tuple(patch_steps(fix.change)))
