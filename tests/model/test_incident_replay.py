@@ -208,3 +208,10 @@ def test_preliminary_result_precedes_the_lab_and_equals_that_without_labs(tmp_pa
     site = write_blocked_flap(tmp_path)
     mcast.diagnose_case(site, on_preliminary=preliminary.append)
     assert [case.report.summary for case in preliminary] == [diagnose(site).report.summary]
+
+
+def test_report_does_not_call_the_model_unused_above_a_replay(tmp_path):
+    case = diagnose(write_blocked_flap(tmp_path))
+    assert case.as_data()["reproduction"]["status"] == "not-attempted"
+    assert not case.report.model_status
+    assert "Reproduction in the network model" not in case.as_html()

@@ -334,3 +334,13 @@ class CaseReport:
     """Whether the user has asked for the files of the fix, so that the report need not mention the option."""
     utc_offset_s: int = 0
     """The UTC offset that is used to format event times."""
+
+    @property
+    def model_status(self) -> str:
+        """The status in the model's heading. It is empty if a replay replaces that section."""
+        if self.reproduction.status is ReproductionStatus.NOT_ATTEMPTED:
+            if self.reproduction.replayed:
+                return "observed state replayed"
+            if self.incident is not None and self.incident.backend:
+                return ""
+        return self.reproduction.status.value.replace("-", " ")

@@ -57,7 +57,7 @@ def test_prediction_remains_if_the_lab_gives_no_result(error, exit_code, monkeyp
 
 
 def test_host_without_corosync_gets_the_prediction(monkeypatch, capsys):
-    monkeypatch.setattr(workflow, "find_tool", lambda _: None)
+    monkeypatch.setattr(workflow, "has_corosync", lambda: False)
 
     assert execute(COMMAND) is ExitCode.HOST_CANNOT
 

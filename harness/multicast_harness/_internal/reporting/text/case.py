@@ -152,7 +152,9 @@ def _timeline(report: CaseReport, wants_all: bool) -> Iterator[str]:
 
 def _model(report: CaseReport, _wants_all: bool) -> Iterator[str]:
     reproduction = report.reproduction
-    yield f"Model: {reproduction.status.value.replace('-', ' ')}"
+    if not report.model_status:
+        return
+    yield f"Model: {report.model_status}"
     yield from wrap("  ", reproduction.text)
     yield from wrap("  observed:   ", reproduction.observed)
     is_same = reproduction.predicted == reproduction.observed != ""

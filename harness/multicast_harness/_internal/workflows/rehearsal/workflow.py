@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.engine.netns.hosts.commands import find_tool
+from multicast_harness._internal.engine.netns.hosts.commands import find_tool, has_corosync
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.events import Event, Progress
 from multicast_harness._internal.errors import ExitCode, HarnessError, HostError
@@ -182,7 +182,7 @@ def _result(
 
 
 def _choose_backend() -> str:
-    if find_tool("corosync") is None:
+    if not has_corosync():
         raise HostError("corosync is not installed", "apt-get install corosync")
     return backends.default_for_replicas()
 

@@ -9,7 +9,7 @@ from pathlib import Path as FilePath
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import Record
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import Delivery, Direction
-from multicast_harness._internal.engine.netns.hosts.commands import find_tool
+from multicast_harness._internal.engine.netns.hosts.commands import has_corosync
 from multicast_harness._internal.engine.netns.workloads.paths import Path
 from multicast_harness._internal.errors import RuleRejectedError
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
@@ -68,7 +68,7 @@ class ClusterRuns:
     ) -> None:
         self.replica = replica
         self.observed = observed
-        self.why_built_in = "" if find_tool("corosync") else "is not installed on this machine"
+        self.why_built_in = "" if has_corosync() else "is not installed on this machine"
         """The reason why the built-in node stands in for corosync, or an empty string."""
         self.lost: Collection[Path] = ()
         """The paths on which the recorded state loses probes."""

@@ -47,6 +47,11 @@ def find_tool(tool: str) -> str | None:
     return shutil.which(tool, path=PATH)
 
 
+def has_corosync() -> bool:
+    """Return whether a lab can run the installed corosync instead of the built-in node."""
+    return find_tool("corosync") is not None
+
+
 def run_commands(commands: Sequence[LinuxCommand], run_vsctl: RunVsctl | None = None) -> list[CommandResult]:
     """Run all commands, even if some fail, and return their results. Raises LabError after a timeout.
 

@@ -11,14 +11,11 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.switch_state i
 )
 from multicast_harness._internal.ingest.outputs.base.calendar import parse_zone_s
 from multicast_harness._internal.ingest.outputs.base.output_format import NEVER, ParseContext, define_format
-from multicast_harness._internal.ingest.outputs.cluster.logs.headers import Clock
+from multicast_harness._internal.ingest.outputs.cluster.logs.headers import DEVICE_TIME, Clock, device_minute
 
-_MONTH = r"(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)"
-_TIME = r"(?P<minute>\d\d:\d\d):(?P<second>\d\d(?:\.\d{1,9})?)"
 _ZONE = r"[A-Z]{3,5}"
 STAMP = re.compile(
-    rf"(?P<mark>[*.])?(?:(?P<iso>\d{{4}}-\d\d-\d\d)[T ]"
-    rf"|(?:(?P<year_before>\d{{4}}) )?(?P<day>{_MONTH} +\d\d?) (?:(?P<year>\d{{4}}) )?){_TIME}"
+    rf"(?P<mark>[*.])?{DEVICE_TIME}"
     # Only a colon, a year or a further name distinguishes the name of a zone from the name of a host.
     rf"(?:(?P<offset>Z|[+-]\d\d:?\d\d)| (?P<zone>{_ZONE})(?=:| \d{{4}}\b| \(|$| [\w.-]+ (?:$|\S+: )))?"
     r"(?: (?P<year_after>(?:19|20)\d\d)(?= |$))?"
@@ -26,7 +23,7 @@ STAMP = re.compile(
 """Matches a date and time. IOS marks a clock that was never set with "*", and one that lost NTP with "."."""
 _UPTIME_STAMP = re.compile(r"(?:^|\s)(?P<hours>\d\d):(?P<minutes>\d\d):(?P<seconds>\d\d(?:\.\d{1,6})?): *$")
 _CISCO_CLOCK = re.compile(
-    rf"\s*(?P<mark>[*.])?(?P<time>\d\d:\d\d:\d\d(?:\.\d+)?) (?P<zone>\S+) \w{{3}} (?P<day>{_MONTH} +\d\d?) "
+    r"\s*(?P<mark>[*.])?(?P<time>\d\d:\d\d:\d\d(?:\.\d+)?) (?P<zone>\S+) \w{3} (?P<day>\w{3} +\d\d?) "
     r"(?P<year>\d{4})$"
 )
 _LAST_CHANGE = re.compile(
@@ -48,14 +45,14 @@ _UNITS_S = {"year": 365 * 86400, "week": 7 * 86400, "day": 86400, "hour": 3600, 
 
 def convert_stamp(stamp: re.Match[str], clock: Clock) -> SwitchTime | None:
     """Convert a match of ``STAMP``. ``clock`` infers a missing year. Return None if the date is invalid."""
-    year = stamp["year_before"] or stamp["year"] or stamp["year_after"] or ""
-    local_s = clock.convert(f"{stamp['iso'] or stamp['day']} {stamp['minute']} {year}", stamp["second"], None)
+    minute = device_minute(stamp)
+    local_s = clock.convert(minute, stamp["second"], None)
     if local_s is None:
         return None
     return SwitchTime(
         local_s=local_s,
         utc_offset_s=parse_zone_s(stamp["offset"] or stamp["zone"] or ""),
-        has_year=bool(year or stamp["iso"]),
+        has_year=any(stamp.group("year_first", "year_third", "year_last", "year_after")),
         is_set=stamp["mark"] != "*",
     )
 

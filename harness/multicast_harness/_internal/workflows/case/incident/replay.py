@@ -12,13 +12,10 @@ from multicast_harness._internal.diagnostics.diagnosis.incidents.scope import is
 from multicast_harness._internal.diagnostics.diagnosis.incidents.text import name_nodes
 from multicast_harness._internal.diagnostics.diagnosis.incidents.triggers import find_triggers
 from multicast_harness._internal.diagnostics.diagnosis.incidents.types import Incident
-from multicast_harness._internal.engine.runner.backends import without_backend_option
-from multicast_harness._internal.errors import HarnessError, ScenarioError
+from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.plan.types.fencing import FencingKind, FencingPolicy
 from multicast_harness._internal.reporting.case import IncidentFactor, IncidentReport, ReplayStatus
-from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.terminal import replace_unprintable
 from multicast_harness._internal.workflows.audit.site import read_site
 from multicast_harness._internal.workflows.case.forecast import load_draft, without_guessed_snooping
 from multicast_harness._internal.workflows.case.incident.experiment import Experiment
@@ -27,6 +24,7 @@ from multicast_harness._internal.workflows.case.incident.network import ReplayNe
 from multicast_harness._internal.workflows.case.incident.outcome import Outcome, ReplayClock, logged_outcome
 from multicast_harness._internal.workflows.case.incident.result import Replay, describe_experiment
 from multicast_harness._internal.workflows.case.incident.selection import has_probable_cause
+from multicast_harness._internal.workflows.case.lab_errors import describe_error
 from multicast_harness._internal.workflows.case.reading import Reading
 from multicast_harness._internal.workflows.replica.budget import OutOfTimeError
 from multicast_harness._internal.workflows.trial import (
@@ -99,9 +97,9 @@ def replay_incident(
         status = ReplayStatus.OUT_OF_TIME
         remark = f"The time limit ended the replay, so its findings are incomplete; raise {option}."
     except HarnessError as error:
-        remark = f"The replay could not run in a lab: {_reason(error)}."
+        remark = f"The replay could not run in a lab: {describe_error(error)}."
         if experiment is None or experiment.fault is None:
-            remark = f"The incident was not replayed, because {_reason(error)}."
+            remark = f"The incident was not replayed, because {describe_error(error)}."
     if experiment is None or experiment.fault is None:
         status = status or ReplayStatus.NOT_ATTEMPTED
         return Replay(report=IncidentReport(status=status, text=remark, trigger=trigger))
@@ -170,9 +168,3 @@ def _logged_times(logged: Outcome, triggers: Sequence[Trigger]) -> list[float]:
     for trigger in triggers:
         times_s += (trigger.start_s, trigger.end_s)
     return [time_s for time_s in times_s if time_s is not None]
-
-
-def _reason(error: Exception) -> str:
-    text = error.problems[0].message if isinstance(error, ScenarioError) else str(error)
-    lines = (line.strip() for line in without_backend_option(text).splitlines()[:2])
-    return replace_unprintable(redact("; ".join(lines).removesuffix(".")))

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
+from multicast_harness._internal.engine.netns.hosts.commands import has_corosync
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.reporting.case import (
     CaseFix,
@@ -28,7 +29,7 @@ from multicast_harness._internal.workflows.case.incident.remedies import (
     find_weakness,
     remedy_settings,
 )
-from multicast_harness._internal.workflows.case.incident.runs import MODEL, Run, has_corosync
+from multicast_harness._internal.workflows.case.incident.runs import MODEL, Run
 from multicast_harness._internal.workflows.case.incident.script import LOGGED
 from multicast_harness._internal.workflows.case.repair import command_steps
 from multicast_harness._internal.workflows.emit.hosts import commands_between

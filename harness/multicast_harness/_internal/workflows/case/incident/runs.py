@@ -9,7 +9,7 @@ from typing import Any
 
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.engine.netns.hosts.commands import find_tool
+from multicast_harness._internal.engine.netns.hosts.commands import has_corosync
 from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.net.protocols.knet.config import PONG_COUNT, ping_timers
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
@@ -122,11 +122,6 @@ class Run:
         if not self.is_harmless:
             return describe(self.impact)
         return "the nodes that keep running stay in one ring with quorum, so no remedy is needed"
-
-
-def has_corosync() -> bool:
-    """Return whether a lab can run the installed corosync instead of the built-in node."""
-    return bool(find_tool("corosync"))
 
 
 def predict_setup(setup: Setup, batch: TimedBatch) -> Run:

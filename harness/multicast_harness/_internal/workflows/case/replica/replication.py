@@ -16,7 +16,6 @@ from multicast_harness._internal.diagnostics.diagnosis.cause_types import (
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.delivery_findings import (
     find_cluster_loss_before_expiry,
 )
-from multicast_harness._internal.engine.runner.backends import without_backend_option
 from multicast_harness._internal.errors import HarnessError, HostError
 from multicast_harness._internal.ingest.bundles.names import has_archive_suffix
 from multicast_harness._internal.ingest.load import Site
@@ -29,6 +28,7 @@ from multicast_harness._internal.reporting.case import (
 from multicast_harness._internal.site.changes import ManualEdit, SiteChange
 from multicast_harness._internal.site.flows import Flow
 from multicast_harness._internal.terminal import replace_unprintable
+from multicast_harness._internal.workflows.case.lab_errors import describe_error
 from multicast_harness._internal.workflows.case.reading import Reading
 from multicast_harness._internal.workflows.case.replica.causes import (
     CAUSE_KEY,
@@ -216,9 +216,9 @@ def replicate(
     try:
         investigation = investigate(site, question, on_progress)
     except (HostError, NoReplicaError) as error:
-        return _not_attempted(f"No replica was built: {_on_one_line(error)}. {_PREDICTION}")
+        return _not_attempted(f"No replica was built: {describe_error(error)}. {_PREDICTION}")
     except HarnessError as error:
-        return _failed(_on_one_line(error))
+        return _failed(describe_error(error))
     return _with_next_step(reading, investigation, _report(investigation))
 
 
@@ -296,13 +296,6 @@ def _find_application(reading: Reading, observed: Symptom, hosts: Sequence[HostS
     if cluster is None and _has_vrrp_fault(reading):
         return vrrp_application(hosts, reading.facts.traffic.vrrp)
     return cluster
-
-
-def _on_one_line(error: HarnessError) -> str:
-    """Join the first two lines of an error, so that they can be part of a sentence."""
-    lines = without_backend_option(str(error)).splitlines()
-    text = "; ".join(line.strip() for line in lines[:2])
-    return replace_unprintable(text.removesuffix("."))
 
 
 def _report(investigation: Investigation) -> ReplicaReport:

@@ -68,14 +68,17 @@ _SYSLOG = re.compile(r"(?:\[\d+\] )?(?:([\w.-]++) ++)??(?:\w++\.[a-z]++ )?([\w./
 _RFC_5424 = re.compile(r"([\w.-]+) ([\w./-]+) (?:\d+|-) \S+ (?:-|(?:\[[^\]]*\])+) +\ufeff?(.*)")
 _PACEMAKER = re.compile(r"([\w.-]+) (pacemaker[\w-]*) *\[\d+\] \(\S+\)\s+(.*)")
 _REPEAT = re.compile(r"(?:([\w.-]+) )?(last message repeated .*)")
-_DEVICE_STAMP = re.compile(
-    r"(?P<prefix>.{0,32}?)(?<![\w/-])(?:"
+DEVICE_TIME = (
+    r"(?<![\w/-])(?:"
     r"(?P<year_first>\d{4})[ /-](?P<month_second>[A-Za-z]{3}|\d\d?)[ /-]+(?P<day_third>\d\d?)"
     r"|(?P<month_first>[A-Za-z]{3}|\d\d(?=/))[ /]+(?P<day_second>\d\d?)(?:[ /](?P<year_third>\d{4}|\d\d))?"
     r"|(?P<day_first>\d\d?)[ -](?P<month_name>[A-Za-z]{3})[ -](?P<year_last>\d{4})"
-    r")[ T,]+(?P<minute>\d\d:\d\d):(?P<second>\d\d)\S*(?: (?P<year_after>\d{4})\b)?:? +(?P<message>.*)"
+    r")[ T,]+(?P<minute>\d\d:\d\d):(?P<second>\d\d(?:\.\d{1,9})?)"
 )
 """Matches the date formats of switches. A numeric date with the year last has the month first."""
+_DEVICE_STAMP = re.compile(
+    rf"(?P<prefix>.{{0,32}}?){DEVICE_TIME}\S*(?: (?P<year_after>\d{{4}})\b)?:? +(?P<message>.*)"
+)
 _MONTH_NAMES = ("", "Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec")
 _WORD = re.compile(r"[a-z]{4}")
 """Matches the text before a date in a sentence or a status output, as opposed to a number or a severity."""
@@ -124,16 +127,23 @@ def split_any_line(text: str) -> Header:
     header = split_line(text)
     if header[0] is not None or (stamp := _DEVICE_STAMP.match(text)) is None:
         return header
+    minute = device_minute(stamp)
+    if minute is None:
+        return header
+    # Some platforms put the severity in front of the date.
+    return minute, stamp["second"], None, None, None, None, stamp["prefix"] + stamp["message"]
+
+
+def device_minute(stamp: re.Match[str]) -> str | None:
+    """Format a match of ``DEVICE_TIME`` and ``year_after`` for ``Clock``. Return None if it is invalid."""
     name = stamp["month_second"] or stamp["month_first"] or stamp["month_name"]
     month = int(name) if name.isdigit() else parse_month(name)
     if month is None or not 0 < month < len(_MONTH_NAMES):
-        return header
+        return None
     day = stamp["day_third"] or stamp["day_second"] or stamp["day_first"]
     year = stamp["year_first"] or stamp["year_third"] or stamp["year_last"] or stamp["year_after"] or ""
     year = f"20{year}" if len(year) == 2 else year
-    minute = f"{_MONTH_NAMES[month]} {day} {stamp['minute']} {year}".rstrip()
-    # Some platforms put the severity in front of the date.
-    return minute, stamp["second"], None, None, None, None, stamp["prefix"] + stamp["message"]
+    return f"{_MONTH_NAMES[month]} {day} {stamp['minute']} {year}".rstrip()
 
 
 def has_device_timestamp(text: str) -> bool:

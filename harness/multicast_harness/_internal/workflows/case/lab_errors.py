@@ -1,0 +1,17 @@
+"""Describe the error that has ended a replay or a replica, for the report of a case."""
+
+from __future__ import annotations
+
+from multicast_harness._internal.engine.runner.backends import without_backend_option
+from multicast_harness._internal.errors import HarnessError, ScenarioError
+from multicast_harness._internal.secrets import redact
+from multicast_harness._internal.terminal import replace_unprintable
+
+
+def describe_error(error: HarnessError) -> str:
+    """Join the first two lines of an error, so that they can be part of a sentence."""
+    # The scenario is generated, so the location of its problem would not help the user.
+    message = error.problems[0].message if isinstance(error, ScenarioError) else str(error)
+    lines = without_backend_option(message).splitlines()
+    text = "; ".join(line.strip() for line in lines[:2])
+    return replace_unprintable(redact(text.removesuffix(".")))
