@@ -7,8 +7,8 @@ unpack it with `dpkg-deb -x` and pass the folder. Each case boots the kernel wit
 its read-only root, no network device and an empty cache, so the harness finds no kernel for virtual time.
 The guest loads br_netfilter and uses strict reverse path filtering, as many servers do.
 
-The expected verdicts are those of the virtual backend. Exit code 1 means that a verdict differs. The labs
-run in real time on one slow CPU, so use an idle host.
+The expected verdicts are those of the virtual backend, except where the kernel lacks a feature. Exit code 1
+means that a verdict differs. The labs run in real time on one slow CPU, so use an idle host.
 """
 
 from __future__ import annotations
@@ -64,7 +64,8 @@ CASES = {
     ],
     "support-case": [
         Check("mcast diagnose examples/support-case --scenario case.scenario.yaml", 1, "Model: reproduced"),
-        Check("mcast run --jobs 1 case.scenario.yaml", 0, "PASSED"),
+        # Unlike Debian's amd64 kernel, this kernel lacks the option that access lists need.
+        Check("mcast run --jobs 1 case.scenario.yaml", 6, "CONFIG_NF_TABLES_NETDEV"),
     ],
     "querier": [Check("mcast rehearse examples/querier/old examples/querier/new", 0, "broken -> healthy")],
     "mistaken": [

@@ -375,7 +375,8 @@ def _probe_data_plane(fabric: Fabric) -> Iterator[Finding]:
         "nftables egress hook (frame loss on links)",
         use_egress_hook,
         cure=error_hints.EGRESS_HOOK,
-        cost="frame loss and silent link failures cannot be simulated, and nodes cannot use the 'host' key",
+        cost="frame loss, silent link failures, partitions and access lists cannot be simulated, "
+        "and nodes cannot use the 'host' key",
     )
     yield _try(
         "nftables fwd (frame loss that the sender cannot see)",
