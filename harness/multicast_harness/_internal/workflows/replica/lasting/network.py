@@ -262,19 +262,30 @@ def _add_address(node: RecordedNode, interface: str, address: str) -> LastingCha
 
 def _address(node: RecordedNode, change: DeviceChange) -> LastingChange | None:
     """Return the lasting form of a change that adds, deletes, replaces or moves an address."""
-    new_interface, new = _changed_address(change, "add")
-    old_interface, old = _changed_address(change, "del")
-    if old and new_interface == old_interface:
-        return replace_address(node, old_interface, old, new)
-
-    def has_old(device: Device) -> bool:
-        return old in _configured_addresses(device, old_interface)
-
-    if old:
-        text = f"move {old} to {new_interface}" if new else f"remove {old} from {old_interface}"
-        if correction := _correct_line(node, old_interface, is_wrong=has_old, text=text, new_line=""):
+    new_interface, added = _changed_address(change, "add")
+    old_interface, deleted = _changed_address(change, "del")
+    if deleted and new_interface == old_interface:
+        return replace_address(node, old_interface, old=deleted, new=added)
+    if deleted:
+        text = f"move {deleted} to {new_interface}" if added else f"remove {deleted} from {old_interface}"
+        correction = _correct_address_line(node, old_interface, deleted, text)
+        if correction is not None:
             return correction
-    return _add_address(node, new_interface, new) if new else None
+    # The files have no wrong address, but they can still lack the right one.
+    if added:
+        return _add_address(node, new_interface, added)
+    return None
+
+
+def _correct_address_line(
+    node: RecordedNode, interface: str, address: str, text: str
+) -> LastingChange | None:
+    """Return a change at the line that gives an interface a wrong address, or None if no file does so."""
+
+    def has_address(device: Device) -> bool:
+        return address in _configured_addresses(device, interface)
+
+    return _correct_line(node, interface, is_wrong=has_address, text=text, new_line="")
 
 
 def _changed_address(change: DeviceChange, verb: str) -> tuple[str, str]:
