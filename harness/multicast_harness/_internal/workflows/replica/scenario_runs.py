@@ -9,10 +9,14 @@ from typing import Any
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import Record
 from multicast_harness._internal.analysis.observations.record import read
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.dispatch import Runs
 from multicast_harness._internal.engine.runner.events import Event
+from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.errors import LabError
+from multicast_harness._internal.engine.runner.retry import describe_disturbance
+from multicast_harness._internal.errors import HostError, LabError
 from multicast_harness._internal.workflows.replica.budget import Budget
 from multicast_harness._internal.workflows.replica.site_replica import plan_of
 from multicast_harness._internal.workflows.replica.trial_lab import StalledError
@@ -50,7 +54,10 @@ class ScenarioRuns:
         return self._keys[job]
 
     def wait(self, key: str) -> tuple[History, Sequence[Record]]:
-        """Return the records of a run. Raises OutOfTimeError, StalledError and the errors of the lab."""
+        """Return the records of a run. Raises OutOfTimeError, StalledError and the errors of the lab.
+
+        Raises HostError if the load of this host has left the run inconclusive, even after its retries.
+        """
         if key not in self._finished:
             self._budget.check()
         outcome = self._runs.wait(key)
@@ -65,5 +72,16 @@ class ScenarioRuns:
             raise outcome.error
         if outcome.folder is None:
             raise LabError("a run of the replica left no records")
+        if disturbance := _invalidating_disturbance(outcome):
+            raise HostError(disturbance, "use an idle host, or run mcast kernel build")
         records = read(outcome.folder)
         return History(records, outcome.plan), records
+
+
+def _invalidating_disturbance(outcome: Outcome) -> str:
+    """Describe the delays or drops that made a real-time run inconclusive, or return an empty string."""
+    if outcome.backend != backends.DEFAULT or outcome.status is not Status.INCONCLUSIVE:
+        return ""
+    # A run without expectations is inconclusive too, so a verdict must name this host as the reason.
+    is_caused_by_host = any(verdict.machine for verdict in outcome.verdicts)
+    return describe_disturbance(outcome) if is_caused_by_host else ""
