@@ -87,26 +87,19 @@ class _FilePair:
     @cached_property
     def edits(self) -> list[_Edit]:
         """The changed lines, except those that are known to be irrelevant."""
-        if self.old is None or self.new is None or not (self.old.lines and self.new.lines):
-            return [_Edit(self)]
+        whole_file = _Edit(self)
+        if self.old is None or self.new is None or not self.old.lines or not self.new.lines:
+            return [whole_file]
         if isinstance(self.old.member, RunningState) != isinstance(self.new.member, RunningState):
-            return [_Edit(self)]  # A transcript of the running state cannot be mixed with a file.
+            return [whole_file]  # A transcript of the running state cannot be mixed with a file.
         ignored_old = _irrelevant_lines(self.old)
         ignored_new = _irrelevant_lines(self.new)
         edits = []
-        new_headers: set[int] = set()
         for row in self.rows:
             is_irrelevant = row.old in ignored_old and row.new in ignored_new
             if row.differs and not is_irrelevant:
                 edits.append(_Edit(self, row.old, row.new))
-                new_headers.update(_block_headers(self.new.lines, row.new))
-        # Removing only the line that opens a block would move its contents to the previous block.
-        revertible = []
-        for edit in edits:
-            is_added_header = edit.old is None and edit.new in new_headers
-            if not is_added_header:
-                revertible.append(edit)
-        return revertible
+        return _without_added_headers(edits, self.new.lines)
 
     def reverted(self, edits: Collection[_Edit]) -> InputFile | None:
         """Return the new version of a configuration file with the given edits reverted."""
@@ -158,6 +151,22 @@ class _FilePair:
             if is_reverting:
                 rows.add(row)
         return rows
+
+
+def _without_added_headers(edits: Sequence[_Edit], new_lines: Sequence[str]) -> list[_Edit]:
+    """Omit the added lines that open a block which contains further edits.
+
+    Reverting only such a line would move the contents of its block to the previous block.
+    """
+    headers: set[int] = set()
+    for edit in edits:
+        headers.update(_block_headers(new_lines, edit.new))
+    revertible = []
+    for edit in edits:
+        is_added_header = edit.old is None and edit.new in headers
+        if not is_added_header:
+            revertible.append(edit)
+    return revertible
 
 
 def _indentation(line: str) -> int:
@@ -341,12 +350,16 @@ def _redacted_text(file: InputFile, index: int) -> str:
 
 
 def _in_original_file(culprit: Culprit, joined: NetworkFiles, new: InputFile | None) -> Culprit:
-    """Locate a line in the files of a host. If its file is no longer included, blame the source line."""
+    """Convert a position in the joined network files of a host to the file and the line that the user sees.
+
+    If the change removes the ``source`` line that included this file, return that line instead.
+    """
     file, line = joined.locate(culprit.line)
     if new is not None and isinstance(new.member, NetworkFiles):
         remaining_lines = {include.text for include in new.member.includes}
         remaining_lines.update(text.strip() for text in new.lines)
         for include in joined.includes:
-            if file in include.names and include.text not in remaining_lines:
+            is_removed = include.text not in remaining_lines
+            if is_removed and file in include.names:
                 return Culprit(file=include.file, line=include.line, change="removed", text=include.text)
     return replace(culprit, file=file, line=line)

@@ -49,7 +49,9 @@ IsRepaired = Callable[[Deployment], bool]
 def change_effect(change: SettingChange) -> ChangeEffect:
     """Return the behaviour that a changed cluster setting affects. It is unknown unless the line is used."""
     key = find_key(*clause_key(change.setting.clause))
-    return key.change if key is not None and change.setting.is_used else ChangeEffect.UNKNOWN
+    if key is None or not change.setting.is_used:
+        return ChangeEffect.UNKNOWN
+    return key.change
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -99,6 +101,7 @@ class _FailureTrial:
         """Yield the results that are worth reporting although they are not regressions."""
         title, before, after = self.failure.title, self.before, self.after
         if self.problem:
+            # Any other problem is a regression, for which the caller requests no remarks.
             yield f"warning: if {title} at the same moment, qnetd's lms may vote for both"
         has_other_pause = abs(after.longest_pause_s - before.longest_pause_s) > _NOTABLE_S
         if self._is_comparable and has_other_pause and not self._endangers_more_nodes:
@@ -145,14 +148,16 @@ class ClusterCheck:
     def run(self) -> ClusterComparison | None:
         """Return the differences, or None unless there is a corosync.conf before and after the change."""
         old, new = self.today.cluster, self.planned.cluster
-        if old is None or new is None or {old.program, new.program} != {Program.COROSYNC}:
+        if old is None or new is None:
+            return None
+        if old.program is not Program.COROSYNC or new.program is not Program.COROSYNC:
             return None
         has_new_packets = _packet_sizes(old) != _packet_sizes(new)
         has_new_behaviour = _behaviour(old) != _behaviour(new)
         comparison = ClusterComparison()
         try:
-            has_other_paths = self.compares_links and (_has_other_paths(old) or _has_other_paths(new))
-            if has_new_packets or has_other_paths:
+            has_other_paths = _has_other_paths(old) or _has_other_paths(new)
+            if has_new_packets or (has_other_paths and self.compares_links):
                 comparison = self._on_imported_network(old, new)
             if has_new_behaviour and not comparison.worse:
                 comparison = self._with_failures(comparison, old, new)
@@ -184,10 +189,9 @@ class ClusterCheck:
         """
         if not self._simulated_sites:
             return ()
-        assumptions = list(self._draft(self.planned).assumptions)
-        assumptions += [
-            entry for entry in self._today_draft.assumptions if entry.kind is AssumptionKind.GUESS
-        ]
+        new_assumptions = self._draft(self.planned).assumptions
+        old_guesses = [entry for entry in self._today_draft.assumptions if entry.kind is AssumptionKind.GUESS]
+        assumptions = (*new_assumptions, *old_guesses)
         return tuple(entry for entry in assumptions if entry.code is not AssumptionCode.FENCING_POLICY)
 
     def _measure_imported(self, site: Deployment, step: Mapping[str, object] | None = None) -> ClusterResult:
@@ -308,7 +312,9 @@ class ClusterCheck:
     def _rollout_doubts(self, network: IdealNetwork, old: ClusterConfig, new: ClusterConfig) -> list[str]:
         """Return the risks of the new settings that no single failure shows."""
         doubts = []
-        if link_numbers(old) == link_numbers(new) and old.transport is new.transport:
+        has_same_links = link_numbers(old) == link_numbers(new) and old.transport is new.transport
+        if has_same_links:
+            # During the rollout, some nodes already run the new settings while others still run the old ones.
             mixed = self.batch.answer(measure_cluster, network.mixed_plan(old, new))
             if not mixed.is_whole:
                 doubts.append(_MIXED)
@@ -318,6 +324,7 @@ class ClusterCheck:
 
 
 def _is_same_cluster(old: ClusterConfig, new: ClusterConfig) -> bool:
+    """Return whether two configurations differ at most in ``config_version`` and the parser's remarks."""
     return replace(old, version=None, remarks=()) == replace(new, version=None, remarks=())
 
 
@@ -333,14 +340,17 @@ def _comparison_without_loss(
     after: ClusterResult, old: ClusterConfig, new: ClusterConfig
 ) -> ClusterComparison:
     """Describe a change that removes no path. A link or the quorum device may still be faulty."""
-    faults = tuple(f"{name} does not work for all nodes after the change" for name in _faults(after, new))
+    faults = list(_faults(after, new))
+    remarks = [f"{name} does not work for all nodes after the change" for name in faults]
+    if not faults:
+        remarks.append("all links and votes still work after the change")
     evaluated = set()
     # A new packet size is verified only if every link carried the cluster's traffic.
     if after.is_whole and not faults:
         evaluated.add(ChangeEffect.PACKET_SIZE)
     return ClusterComparison(
         new_link_fault=_new_link_fault(after, old, new),
-        remarks=faults or ("all links and votes still work after the change",),
+        remarks=tuple(remarks),
         evaluated=frozenset(evaluated),
     )
 
@@ -373,8 +383,10 @@ def _behaviour(config: ClusterConfig) -> object:
 def _quorum_settings(config: ClusterConfig) -> object:
     """Return the settings that decide which part of a cluster has quorum."""
     votes = [node.votes for node in config.nodes]
-    weighted = [node.name or node.address for node in config.nodes if node.votes != 1]
-    return config.quorum, config.two_node, config.expected_votes, votes, weighted
+    # Nodes with one vote are interchangeable, so only the names of the other nodes are compared.
+    weighted_nodes = [node for node in config.nodes if node.votes != 1]
+    weighted_names = [node.name or node.address for node in weighted_nodes]
+    return config.quorum, config.two_node, config.expected_votes, votes, weighted_names
 
 
 def _uses_last_man_standing(config: ClusterConfig) -> bool:
@@ -382,22 +394,28 @@ def _uses_last_man_standing(config: ClusterConfig) -> bool:
 
 
 def _has_other_paths(config: ClusterConfig) -> bool:
+    """Return whether a cluster has a second link or a quorum device."""
     return len(link_numbers(config)) > 1 or config.quorum.device is not None
 
 
 def _has_tighter_timers(old: ClusterConfig, new: ClusterConfig) -> bool:
     """Return whether a timer falls below both its previous value and its usual value."""
     usual_consensus_s = 1.2 * new.token_s  # the default of corosync
-    return (
-        new.token_s < min(old.token_s, TOKEN_S)
-        or new.consensus_s < min(old.consensus_s, usual_consensus_s)
-        or _shortest_ping_timeout_s(new) < min(_shortest_ping_timeout_s(old), _MIN_PING_TIMEOUT_S)
-    )
+    if new.token_s < min(old.token_s, TOKEN_S):
+        return True
+    if new.consensus_s < min(old.consensus_s, usual_consensus_s):
+        return True
+    return _shortest_ping_timeout_s(new) < min(_shortest_ping_timeout_s(old), _MIN_PING_TIMEOUT_S)
 
 
 def _shortest_ping_timeout_s(config: ClusterConfig) -> float:
-    # A link without its own timeout derives it from the token timeout.
-    timeouts_s = [link.ping_timeout_s or config.token_s / link.pong_count for link in config.knet.links]
+    timeouts_s = []
+    for link in config.knet.links:
+        if link.ping_timeout_s:
+            timeouts_s.append(link.ping_timeout_s)
+        else:
+            # A link without its own timeout derives it from the token timeout.
+            timeouts_s.append(config.token_s / link.pong_count)
     return min(timeouts_s)
 
 
@@ -412,8 +430,10 @@ def _lost_paths(before: ClusterResult, after: ClusterResult, new: ClusterConfig)
         if not pairs:
             continue
         node, peer = pairs[0]
-        other_pairs = f" and for {phrases.count(len(pairs) - 1, 'other pair')}" if len(pairs) > 1 else ""
-        yield f"link {number} would be down between {node} and {peer}{other_pairs}{ring_clause}"
+        message = f"link {number} would be down between {node} and {peer}"
+        if len(pairs) > 1:
+            message += f" and for {phrases.count(len(pairs) - 1, 'other pair')}"
+        yield message + ring_clause
     nodes_without_vote = [node for node in before.with_device if node not in after.with_device]
     if nodes_without_vote and new.quorum.device is not None:
         yield f"{phrases.listed(nodes_without_vote)} would lose the vote of the quorum device{ring_clause}"
@@ -436,7 +456,8 @@ def _disconnected_pairs(before: ClusterResult, after: ClusterResult, link: int) 
 
 def _faults(result: ClusterResult, config: ClusterConfig) -> Iterator[str]:
     """Yield the name of each link or quorum device that is unavailable to at least one node."""
-    yield from (f"link {number}" for number in _faulty_links(result, config))
+    for number in _faulty_links(result, config):
+        yield f"link {number}"
     if config.quorum.device is not None and len(result.with_device) < len(config.nodes):
         yield "the quorum device"
 

@@ -55,27 +55,39 @@ class ClusterResult:
     fencing_conflict: str = ""
 
 
-def measure_cluster(found: Prediction) -> ClusterResult:
+def measure_cluster(prediction: Prediction) -> ClusterResult:
     """Return the state of the only cluster in a prediction."""
-    plan = found.outcome.plan
-    history = History(found.records, plan)
+    plan = prediction.outcome.plan
+    history = History(prediction.records, plan)
     (cluster,) = plan.tools
     assert isinstance(cluster, PlanCorosync)
     log = history.clusters
     end_s = plan.duration_s - 1
     running = [node for node in cluster.hosts if log.is_running(node, end_s)]
-    rings = [set(log.members(cluster.number, node, end_s)) for node in running]
+
+    is_whole = True
+    quorate = []
+    with_device = []
+    for node in running:
+        ring_members = log.members(cluster.number, node, end_s)
+        if set(ring_members) != set(running):
+            is_whole = False
+        if log.is_quorate(cluster, node, end_s):
+            quorate.append(node)
+        if _has_device_votes(history, cluster, node, end_s):
+            with_device.append(node)
 
     assessment = assess_cluster(history, cluster)
+    pauses_s = [pause.length_s for pause in assessment.pauses]
     return ClusterResult(
-        is_whole=all(members == set(running) for members in rings),
-        quorate=tuple(node for node in running if log.is_quorate(cluster, node, end_s)),
+        is_whole=is_whole,
+        quorate=tuple(quorate),
         has_split_brain=Availability(history, cluster).has_split_brain(),
-        links_up=_working_links(found, end_s),
-        with_device=tuple(node for node in running if _has_device_votes(history, cluster, node, end_s)),
+        links_up=_working_links(prediction, end_s),
+        with_device=tuple(with_device),
         fenced=assessment.fenced,
         at_risk=assessment.at_risk,
-        longest_pause_s=max((pause.length_s for pause in assessment.pauses), default=0.0),
+        longest_pause_s=max(pauses_s, default=0.0),
         summary=assessment.summary,
         fencing_conflict=assessment.conflict,
     )
@@ -121,8 +133,9 @@ def regression(before: ClusterResult, after: ClusterResult, failure: Failure | N
     """Describe the most serious way in which a result is worse than before, or return an empty string."""
     if after.has_split_brain and not before.has_split_brain:
         return "two parts of the cluster would have quorum at the same time"
-    if before.has_split_brain or (failure is not None and failure.from_start):
-        return ""  # it is safe to withhold quorum here
+    starts_in_parts = failure is not None and failure.from_start
+    if before.has_split_brain or starts_in_parts:
+        return ""  # In these cases, withholding quorum is the safe reaction.
     lost = [node for node in before.quorate if node not in after.quorate]
     problem = ""
     # A node that was already at risk may be fenced without counting as a regression.
@@ -139,7 +152,9 @@ def regression(before: ClusterResult, after: ClusterResult, failure: Failure | N
 
 def link_numbers(config: ClusterConfig) -> tuple[int, ...]:
     """Return the numbers of the links that a configuration uses."""
-    return tuple(link.number for link in config.knet.links) if config.transport is Transport.KNET else (0,)
+    if config.transport is not Transport.KNET:
+        return (0,)
+    return tuple(link.number for link in config.knet.links)
 
 
 def distinct_nodes(plans: Sequence[Plan]) -> tuple[str, ...]:
@@ -153,6 +168,7 @@ def distinct_nodes(plans: Sequence[Plan]) -> tuple[str, ...]:
     hosts = clusters[0].hosts
     first, last = hosts[0], hosts[-1]
 
+    # The first and the last node are always chosen, so they represent their roles.
     node_by_role: dict[object, str] = {}
     for node in (first, last, *hosts):
         roles = tuple(_quorum_role(cluster, node) for cluster in clusters)
@@ -163,29 +179,40 @@ def distinct_nodes(plans: Sequence[Plan]) -> tuple[str, ...]:
 
 def _quorum_role(cluster: PlanCorosync, node: str) -> tuple[int, int | None]:
     """Return the votes of a node, and its node ID if the node may break a tie."""
-    quorum = cluster.quorum
-    tie_breakers: list[str | int] = []
-    if quorum.device is not None:
-        tie_breakers.append(quorum.device.tie_breaker)
-    if quorum.auto_tie_breaker or quorum.auto_tie_breaker_node != "lowest":
-        if isinstance(quorum.auto_tie_breaker_node, str):
-            tie_breakers.append(quorum.auto_tie_breaker_node)
-        else:
-            tie_breakers += quorum.auto_tie_breaker_node
-
     index = cluster.hosts.index(node)
     votes, node_id = cluster.votes[index], cluster.node_ids[index]
-    # A tie breaker is "lowest", "highest" or a node ID.
-    if tie_breakers and node_id in {min(cluster.node_ids), max(cluster.node_ids), *tie_breakers}:
+    tie_breakers = _tie_breakers(cluster)
+    if not tie_breakers:
+        return votes, None
+    is_lowest_or_highest = node_id in {min(cluster.node_ids), max(cluster.node_ids)}
+    if is_lowest_or_highest or node_id in tie_breakers:
         return votes, node_id
     return votes, None
 
 
+def _tie_breakers(cluster: PlanCorosync) -> list[str | int]:
+    """Return the tie breakers of the quorum device and of votequorum: "lowest", "highest" or node IDs."""
+    quorum = cluster.quorum
+    tie_breakers: list[str | int] = []
+    if quorum.device is not None:
+        tie_breakers.append(quorum.device.tie_breaker)
+    has_custom_node = quorum.auto_tie_breaker_node != "lowest"
+    if quorum.auto_tie_breaker or has_custom_node:
+        if isinstance(quorum.auto_tie_breaker_node, str):
+            tie_breakers.append(quorum.auto_tie_breaker_node)
+        else:
+            tie_breakers += quorum.auto_tie_breaker_node
+    return tie_breakers
+
+
 def failures(old: ClusterConfig, new: ClusterConfig, nodes: tuple[str, ...]) -> Iterator[Failure]:
     """Yield the single failures used to compare two configurations, including a crash of each given node."""
-    yield from (Failure(title=f"{node} fails", crash=node) for node in nodes)
-    if len(link_numbers(old)) > 1:
-        yield from (Failure(title=f"link {n} fails", cut_links=(n,)) for n in link_numbers(old))
+    for node in nodes:
+        yield Failure(title=f"{node} fails", crash=node)
+    links = link_numbers(old)
+    if len(links) > 1:  # The failure of a cluster's only link is the split below.
+        for number in links:
+            yield Failure(title=f"link {number} fails", cut_links=(number,))
     if old.quorum.device is not None or new.quorum.device is not None:
         yield Failure(title="the quorum device fails", crash=_SERVER)
     yield Failure(title="the cluster splits in two", cut_links=None)
@@ -201,10 +228,13 @@ def isolations(nodes: tuple[str, ...]) -> Iterator[Failure]:
 
 def switch_failures(old: Draft, new: Draft) -> Iterator[Failure]:
     """Yield a failure for each switch and each non-parallel inter-switch link that both drafts contain."""
-    for name in sorted(_switch_names(old) & _switch_names(new)):
+    common_switches = _switch_names(old) & _switch_names(new)
+    for name in sorted(common_switches):
         yield Failure(title=f"switch {name} fails", imported_step={"power_off": name})
-    for ends in sorted(_single_links(old) & _single_links(new)):
-        title = f"the link between {ends[0]} and {ends[1]} fails"
+    common_links = _single_links(old) & _single_links(new)
+    for ends in sorted(common_links):
+        first, second = ends
+        title = f"the link between {first} and {second} fails"
         yield Failure(title=title, imported_step={"silence": {"between": ends}})
 
 
@@ -270,7 +300,8 @@ class IdealNetwork:
         at_s = 0 if failure.from_start else _settled_s(config)
         steps: list[object] = []
         for number in link_numbers(config):
-            if failure.cut_links is None or number in failure.cut_links:
+            is_cut = failure.cut_links is None or number in failure.cut_links
+            if is_cut:
                 switches = [f"a{number}", f"b{number}"]
                 steps.append({"at": f"{at_s}s", "silence": {"between": switches}})
         # Only one of the two compared configurations may have a quorum device.

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
+from ipaddress import IPv4Address
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import HarnessError, Problem
 from multicast_harness._internal.ingest.cluster_inputs import choose_cluster, identify_nodes
+from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.cluster_networks import parse_ipv4
 from multicast_harness._internal.ingest.draft.hosts.uplinks import ipv4_addresses, possible_host_names
 from multicast_harness._internal.ingest.load import Site
@@ -52,27 +54,34 @@ def resolve_clusters(sites: Sequence[Site]) -> list[ClusterConfig]:
 
     The first site is OLD, whose configuration also applies to a site that has none. Raises NoClusterError.
     """
-    old = sites[0]
+    old, *later_sites = sites
     if old.cluster is None:
         raise NoClusterError("OLD has no corosync.conf or cluster.conf")
     installed = installed_version(old).major
-    configs: list[ClusterConfig] = []
-    for site in sites:
+    old_config = _resolve_cluster(old, old, installed)
+    configs = [old_config]
+    for site in later_sites:
         if site.cluster is None:
-            configs.append(configs[0])
-            continue
-        config = for_version(site.cluster, _version_for(site.cluster, old.cluster, installed))
-        if not config.nodes and config.transport is Transport.UDP:
-            # Without a node list, the hosts' files show the nodes. A site without such files keeps OLD's.
-            site_with_hosts = site if site.hosts else old
-            config = replace(config, nodes=_bound_nodes(config, site_with_hosts))
-        configs.append(_with_addresses(config, site, old))
-    old_config = configs[0]
+            configs.append(old_config)
+        else:
+            configs.append(_resolve_cluster(site, old, installed))
     if old_config.qdevice == "disk":
         raise NoClusterError("the votes of the quorum disk in OLD cannot be evaluated")
     if not old_config.nodes:
         raise NoClusterError("OLD has neither a node list nor the network files of all nodes")
     return configs
+
+
+def _resolve_cluster(site: Site, old: Site, installed: int) -> ClusterConfig:
+    """Fill in the defaults, the nodes and the addresses of one site. OLD runs the version ``installed``."""
+    assert site.cluster is not None and old.cluster is not None
+    version = _version_for(site.cluster, old.cluster, installed)
+    config = for_version(site.cluster, version)
+    if not config.nodes and config.transport is Transport.UDP:
+        # Without a node list, the hosts' files show the nodes. A site without such files keeps OLD's.
+        site_with_hosts = site if site.hosts else old
+        config = replace(config, nodes=_bound_nodes(config, site_with_hosts))
+    return _with_addresses(config, site, old)
 
 
 def version_errors(old: Site, new: Site) -> Iterator[Problem]:
@@ -132,23 +141,29 @@ def _bound_nodes(config: ClusterConfig, site: Site) -> tuple[ClusterNode, ...]:
 
     Return no nodes if the input lacks some of the hosts that ``expected_votes`` counts.
     """
-    bind_address = parse_ipv4(config.rings[0].net) if config.rings else None
+    if not config.rings:
+        return ()
+    bind_address = parse_ipv4(config.rings[0].net)
     if bind_address is None:
         return ()
     nodes = []
     for host in site.hosts:
         name = next(iter(possible_host_names(host)), "")
-        if not name:
-            continue
-        for _, interface_address in ipv4_addresses(host.device):
-            if bind_address in interface_address.network:
-                address = str(interface_address.ip)
-                nodes.append(ClusterNode(address=address, name=name, links=((0, address),)))
-                break
-    needed_count = max(config.expected_votes or 0, 2)
-    if len(nodes) < needed_count:
+        address = _bound_address(host, bind_address)
+        if name and address:
+            nodes.append(ClusterNode(address=address, name=name, links=((0, address),)))
+    expected_count = config.expected_votes or 0
+    if len(nodes) < 2 or len(nodes) < expected_count:
         return ()
     return tuple(nodes)
+
+
+def _bound_address(host: Configuration, bind_address: IPv4Address) -> str:
+    """Return the first address of a host whose subnet contains ``bind_address``, or an empty string."""
+    for _, address in ipv4_addresses(host.device):
+        if bind_address in address.network:
+            return str(address.ip)
+    return ""
 
 
 def _with_addresses(config: ClusterConfig, site: Site, old: Site) -> ClusterConfig:

@@ -48,6 +48,19 @@ applies to a new loss after a switch restart.
 """
 
 
+@dataclass(frozen=True, slots=True)
+class _Run:
+    """A network to simulate. ``restarted`` names the switch to restart during the run, if any."""
+
+    model: NetworkModel
+    restarted: str = ""
+
+    @property
+    def has_traffic(self) -> bool:
+        """Whether the run needs a simulation. A network with a single node has no traffic."""
+        return len(self.model.draft.nodes) > 1
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DeliveryDifference:
     """The difference in multicast delivery during one simulated hour, before and after a change.
@@ -84,7 +97,10 @@ class NetworkComparison:
     @property
     def worse(self) -> list[Pair]:
         """The sender-receiver pairs that lose more traffic after the change."""
-        return sorted(pair for difference in self.differences for pair in difference.worse)
+        pairs: list[Pair] = []
+        for difference in self.differences:
+            pairs += difference.worse
+        return sorted(pairs)
 
     @property
     def fencing(self) -> NodeFencing | None:
@@ -140,9 +156,11 @@ class NetworkComparison:
     def _evaluation(self, *, can_fence: bool) -> Evaluation:
         """Describe the properties of the comparison that decide the exit code."""
         fencing = FencingState.SAFE if self.fencing is None else self.fencing.state
+        regression = "a regression" if self.worse else "no regression"
+        is_lost = "is lost" if self.is_blind else "is not lost"
         clauses = (
-            "the change causes a regression" if self.worse else "the change causes no regression",
-            f"multicast {'is' if self.is_blind else 'is not'} lost both before and after the change",
+            f"the change causes {regression}",
+            f"multicast {is_lost} both before and after the change",
             f'the fencing outcome during the change is "{fencing.value}"',
         )
         return Evaluation(clauses, tuple(self.defaults(can_fence=can_fence)))
@@ -166,12 +184,13 @@ class NetworkComparison:
         The simulation that showed the regression is repeated with ``model`` and compared with the current
         network.
         """
-        failed = next(difference for difference in self.differences if difference.worse)
+        # The results for the old and for the new settings are already known.
         if model.settings == self.network.today.settings:
             return True
         if model.settings == self.network.planned.settings:
             return False
-        (result,) = _simulate([(model, failed.planned.restarted)], campaign)
+        failed = next(difference for difference in self.differences if difference.worse)
+        (result,) = _simulate([_Run(model, failed.planned.restarted)], campaign)
         regressions = _regressions(self.network, failed.today, result, model)
         return all(_is_tolerated(self.network, result, loss) for loss in regressions.values())
 
@@ -188,19 +207,21 @@ def compare(
     switches. ``cluster`` is the scenario entry of a corosync cluster to run while the change is applied.
     """
     on_progress("one hour")
-    today, planned = _simulate([(network.today, ""), (network.planned, "")], campaign)
-    differences = [_difference(network, today, planned, (), campaign)]
-    if differences[0].worse:
-        return NetworkComparison(network=network, differences=tuple(differences), transition=())
+    today, planned = _simulate([_Run(network.today), _Run(network.planned)], campaign)
+    without_restart = _difference(network, today, planned, earlier=(), campaign=campaign)
+    if without_restart.worse:
+        return NetworkComparison(network=network, differences=(without_restart,), transition=())
+
+    differences = [without_restart]
     existing_switches = {switch.name for switch in network.today.draft.switches}
-    runs = [(network.planned, name) for name in _restarts(network)]
+    runs = [_Run(network.planned, restarted=name) for name in _restarts(network)]
     restart_results = list(_simulate(runs, campaign, on_progress))
     for restart in restart_results:
         # The same restart of the old network is simulated only if it may excuse a loss.
         before = today
         has_losses = bool(restart.losses or restart.unicast_losses)
         if has_losses and restart.restarted in existing_switches:
-            (before,) = _simulate([(network.today, restart.restarted)], campaign)
+            (before,) = _simulate([_Run(network.today, restart.restarted)], campaign)
         differences.append(_difference(network, before, restart, differences, campaign))
     on_progress("transition")
     return NetworkComparison(
@@ -215,30 +236,27 @@ def _plan(model: NetworkModel, restarted: str) -> Plan:
 
 
 def _simulate(
-    runs: Sequence[tuple[NetworkModel, str]],
-    campaign: Batch,
-    on_progress: Callable[[str], None] | None = None,
+    runs: Sequence[_Run], campaign: Batch, on_progress: Callable[[str], None] | None = None
 ) -> Iterator[DeliveryResult]:
-    """Simulate each network model for one hour, and yield the delivery results.
-
-    Each item of ``runs`` pairs a model with the name of the switch to restart, or "" for no restart. Raises
-    HarnessError if a simulation fails.
-    """
-    # A network with a single node has no traffic, so it needs no simulation.
-    with_traffic = [(model, restarted) for model, restarted in runs if len(model.draft.nodes) > 1]
+    """Simulate each run for one hour, and yield its result. Raises HarnessError if a simulation fails."""
+    with_traffic = [run for run in runs if run.has_traffic]
 
     def plan_of(number: int) -> Plan:
-        return _plan(*with_traffic[number])
+        run = with_traffic[number]
+        return _plan(run.model, run.restarted)
 
     with closing(campaign.answers(measure_delivery, plan_of, len(with_traffic))) as results:
-        for model, restarted in runs:
+        for run in runs:
             if on_progress is not None:
-                on_progress(f"restart of {restarted}")
-            nodes = tuple(node.name for node in model.draft.nodes)
-            result = next(results) if len(nodes) > 1 else DeliveryResult(nodes=nodes, losses={})
+                on_progress(f"restart of {run.restarted}")
+            if run.has_traffic:
+                result = next(results)
+            else:
+                nodes = tuple(node.name for node in run.model.draft.nodes)
+                result = DeliveryResult(nodes=nodes, losses={})
             if isinstance(result, HarnessError):
                 raise result
-            yield replace(result, restarted=restarted)
+            yield replace(result, restarted=run.restarted)
 
 
 def _restarts(network: SimulatedNetwork) -> list[str]:
@@ -339,6 +357,7 @@ def _new_brief_losses(
 
 
 def _is_tolerated(network: SimulatedNetwork, result: DeliveryResult, loss: DeliveryLoss) -> bool:
+    """Return whether a loss follows a switch restart and ends by itself, and the caller accepts that."""
     return network.tolerates_restarts and bool(result.restarted) and loss.ends_after_restart
 
 
@@ -354,7 +373,7 @@ def _regressions(
     for pair in today.pairs:
         missing = [name for name in pair if name not in planned.nodes]
         is_disconnected = bool(missing) or pair in planned.unicast_losses
-        has_departed = not model.departed.keys().isdisjoint(pair)
+        has_departed = any(name in model.departed for name in pair)
         if is_disconnected and not network.evaluates_connectivity and not has_departed:
             continue  # The comparison of reachability reports this pair.
         if missing:
@@ -386,7 +405,8 @@ def _transition(
     today, planned = network.today, network.planned
     if not network.simulates_transition or _topology(today) != _topology(planned):
         return ()
-    if today.unicast_only or not (today.workload.is_multicast and planned.workload.is_multicast):
+    uses_multicast = today.workload.is_multicast and planned.workload.is_multicast
+    if today.unicast_only or not uses_multicast:
         return ()
     stream = {"group": today.workload.group}
     before = one_hour_scenario(today.draft, traffic=cluster or stream).with_profiles(today.profiles)
@@ -411,11 +431,12 @@ def _topology(model: NetworkModel) -> object:
 def _available_precautions(before: LoadedVariant, after: LoadedVariant) -> tuple[Precaution, ...]:
     """Return the precautions for which the switches have configuration commands."""
     old, new = before.scenario.network, after.scenario.network
-    if old.switches.keys() != new.switches.keys() or old.bridges.keys() != new.bridges.keys():
-        return tuple(Precaution)
-    parts = commands_for_changes(old, new, profiles=after.profiles)
-    unavailable = {
-        Precaution.VERSION_3: igmpv3_commands(parts) is None,
-        Precaution.FAST_ANSWERS: short_response_commands(parts) is None,
-    }
-    return tuple(precaution for precaution in Precaution if not unavailable.get(precaution))
+    precautions = list(Precaution)
+    has_same_devices = old.switches.keys() == new.switches.keys() and old.bridges.keys() == new.bridges.keys()
+    if has_same_devices:
+        commands = commands_for_changes(old, new, profiles=after.profiles)
+        if igmpv3_commands(commands) is None:
+            precautions.remove(Precaution.VERSION_3)
+        if short_response_commands(commands) is None:
+            precautions.remove(Precaution.FAST_ANSWERS)
+    return tuple(precautions)

@@ -42,25 +42,32 @@ def stale_versions(old: Sequence[InputFile], new: Sequence[InputFile]) -> Iterat
             continue
         if new_version == old_version and not _has_changed_settings(before, after):
             continue
-        is_corosync = after.cluster.program is Program.COROSYNC
-        is_refused = is_corosync and 0 < new_version < old_version
-        if is_refused:
-            reason = (
-                f"config_version falls from {old_version} to {new_version}, so Proxmox VE does not install "
-                "the file, and a node that starts with it exits when it joins the other nodes"
-            )
-        elif is_corosync and not new_version:
-            reason = "Proxmox VE does not install a file whose config_version is missing or 0"
-        else:
-            reason = "config_version is not increased, so a node that misses the change is not detected"
-        line = _version_line(after)
-        finding = Unverified(
-            file=str(after.path),
-            line=line,
-            text=f"config_version: {new_version}" if line else "",
-            reason=f"{reason}; set config_version to {old_version + 1}",
+        yield _describe_stale_version(after, after.cluster.program, old_version, new_version)
+
+
+def _describe_stale_version(
+    file: InputFile, program: Program, old_version: int, new_version: int
+) -> StaleVersion:
+    """Return the consequence of a version in the new ``file`` that is not higher than the old version."""
+    is_corosync = program is Program.COROSYNC
+    is_refused = is_corosync and 0 < new_version < old_version
+    if is_refused:
+        reason = (
+            f"config_version falls from {old_version} to {new_version}, so Proxmox VE does not install "
+            "the file, and a node that starts with it exits when it joins the other nodes"
         )
-        yield StaleVersion(finding=finding, is_refused=is_refused)
+    elif is_corosync and not new_version:
+        reason = "Proxmox VE does not install a file whose config_version is missing or 0"
+    else:
+        reason = "config_version is not increased, so a node that misses the change is not detected"
+    line = _version_line(file)
+    finding = Unverified(
+        file=str(file.path),
+        line=line,
+        text=f"config_version: {new_version}" if line else "",
+        reason=f"{reason}; set config_version to {old_version + 1}",
+    )
+    return StaleVersion(finding=finding, is_refused=is_refused)
 
 
 def _version_line(file: InputFile) -> int:

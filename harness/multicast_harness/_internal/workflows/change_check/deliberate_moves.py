@@ -23,6 +23,7 @@ from multicast_harness._internal.workflows.change_check.needs.assessment import 
 from multicast_harness._internal.workflows.change_check.needs.catalogue import NeedKind
 from multicast_harness._internal.workflows.change_check.needs.delivery import CLIENT_PORT, Health
 from multicast_harness._internal.workflows.change_check.needs.state import SiteState, parse_address
+from multicast_harness._internal.workflows.change_check.needs.switching import outer_tag
 from multicast_harness._internal.workflows.change_check.needs_check import NeedsCheck
 
 Finding = Unverified | Assumption | ConnectivityLoss
@@ -97,7 +98,10 @@ class DeliberateMoves:
     @cached_property
     def _ttl_lines(self) -> set[tuple[str, int]]:
         """The lines of corosync.conf that replace a TTL of 0, if all needs are met afterwards."""
-        if self._old.config.ttl != 0 or not self._repaired_needs or not self._check.comparison.are_met:
+        if self._old.config.ttl != 0:
+            return set()
+        is_repair = bool(self._repaired_needs) and self._check.comparison.are_met
+        if not is_repair:
             return set()
         lines = set()
         for change in self._cluster_lines:
@@ -134,10 +138,13 @@ class DeliberateMoves:
 
     def _joins_peers(self, card: Card, old: Port, new: Port) -> bool:
         """Return whether an access port moves to a VLAN that another node's card was already in."""
-        if {old.mode, new.mode} != {"access"} or old.vlan == new.vlan:
+        stays_access_port = old.mode == "access" and new.mode == "access"
+        if not stays_access_port or old.vlan == new.vlan:
             return False
-        ports = self._old.switching.port_of.items()
-        return any(other.host != card.host and new.vlan in port.vlans for other, port in ports)
+        for peer_card, peer_port in self._old.switching.port_of.items():
+            if peer_card.host != card.host and new.vlan in peer_port.vlans:
+                return True
+        return False
 
     @cached_property
     def _node_list_lines(self) -> set[tuple[str, int]]:
@@ -149,16 +156,20 @@ class DeliberateMoves:
         new_links = {str(link.number) for link in new.knet.links}
         added_or_removed_links = old_links ^ new_links
         # If every node has one vote, a changed quorum_votes line only comes or goes with its node.
-        has_single_votes = {node.votes for node in (*old.nodes, *new.nodes)} == {1}
+        votes = {node.votes for node in (*old.nodes, *new.nodes)}
+        has_single_votes = votes == {1}
 
         lines = set()
         for change in self._cluster_lines:
             clause = change.setting.clause
             section, key = clause_key(clause)
             if section == "totem.interface":
-                is_covered = not added_or_removed_links.isdisjoint(clause.context)
+                # The context of a line in an interface section contains the number of its link.
+                is_covered = any(number in clause.context for number in added_or_removed_links)
+            elif section == "nodelist.node" and key == "quorum_votes":
+                is_covered = has_single_votes
             elif section == "nodelist.node":
-                is_covered = key.startswith(_NODE_LIST_KEYS) or (key == "quorum_votes" and has_single_votes)
+                is_covered = key.startswith(_NODE_LIST_KEYS)
             else:
                 is_covered = False
             if is_covered:
@@ -191,7 +202,8 @@ class DeliberateMoves:
             if not was_open or new_firewall is None or not isinstance(source, IPv4Address):
                 continue
             # Some common services stand for all outgoing traffic.
-            if all(new_firewall.decide(Direction.OUT, packet).passes for packet in _outgoing_packets(source)):
+            decisions = (new_firewall.decide(Direction.OUT, packet) for packet in _outgoing_packets(source))
+            if all(decision.passes for decision in decisions):
                 nodes.add(node)
         return nodes
 
@@ -201,8 +213,9 @@ class DeliberateMoves:
     def _repaired_needs(self) -> set[str]:
         """The needs that are broken before the change, and healthy afterwards."""
         before, after = self._check.before.needs, self._check.after.needs
-        broken = {name for name, result in before.items() if result.health is Health.BROKEN}
-        return {name for name in broken & after.keys() if after[name].health is Health.HEALTHY}
+        broken_before = {name for name in before if before[name].health is Health.BROKEN}
+        healthy_after = {name for name in after if after[name].health is Health.HEALTHY}
+        return broken_before & healthy_after
 
     def _repaired_addresses(self, name: str) -> list[OwnAddress]:
         """Return the addresses of a node after the change at which the repaired needs expected it before."""
@@ -216,29 +229,36 @@ class DeliberateMoves:
         return [address for address in self._new.hosts[name].addresses if address.value.ip in expected]
 
     def _corrects_address(self, loss: ConnectivityLoss) -> bool:
-        """Return whether the only address that an interface loses gives way to one that a need lacked."""
+        """Return whether a loss results from replacing a wrong address with the one that a need expects."""
         if not loss.address:
             return False
         affected = self._affected(loss)
         if not affected:
             return False
         ((old_host, lost),) = affected
-        new_host = self._new.hosts[old_host.name]
-        on_interface = [address for address in old_host.addresses if address.interface == lost.interface]
-        removed = [address for address in on_interface if not new_host.find(address.value.ip)]
-        if removed != [lost]:
-            return False
+        if self._removed_addresses(old_host, lost.interface) != [lost]:
+            return False  # The interface loses further addresses, or this address is not removed.
 
-        # An address that is replaced by one in another subnet must have had no neighbour and no gateway.
-        is_isolated = not _has_gateway(old_host, lost) and not self._may_have_neighbour(old_host, lost)
         for successor in self._repaired_addresses(old_host.name):
-            if successor.interface == lost.interface and not old_host.find(successor.value.ip):
-                return is_isolated or successor.value.network == lost.value.network
+            is_new_address = not old_host.find(successor.value.ip)
+            if successor.interface != lost.interface or not is_new_address:
+                continue
+            if successor.value.network == lost.value.network:
+                return True
+            # An address that is replaced by one in another subnet must have had no neighbour and no gateway.
+            return not _has_gateway(old_host, lost) and not self._may_have_neighbour(old_host, lost)
         return False
+
+    def _removed_addresses(self, old_host: Host, interface: str) -> list[OwnAddress]:
+        """Return the addresses of an interface that its host no longer has after the change."""
+        new_host = self._new.hosts[old_host.name]
+        on_interface = [address for address in old_host.addresses if address.interface == interface]
+        return [address for address in on_interface if not new_host.find(address.value.ip)]
 
     def _may_have_neighbour(self, host: Host, address: OwnAddress) -> bool:
         """Return whether another device has an address in the subnet of an address, or a node lacks files."""
-        if not all(self._old.hosts[node].configuration for node in self._old.running):
+        all_nodes_have_files = all(self._old.hosts[node].configuration for node in self._old.running)
+        if not all_nodes_have_files:
             return True
         other_addresses = list(self._old.switching.address_owners)
         for other_host in self._old.hosts.values():
@@ -277,11 +297,13 @@ class DeliberateMoves:
     def _is_move(self, loss: ConnectivityLoss) -> bool:
         """Return whether a loss affects only addresses that served the needs, which are met without them."""
         affected = self._affected(loss)
+        if not affected:
+            return False
         needed = self._needed_addresses(self._check.before, set(NeedKind))
         for host, address in affected:
             if address.value.ip not in needed or not self._keeps_gateway(host, address):
                 return False
-        return bool(affected)
+        return True
 
     def _only_carries_links(self, loss: ConnectivityLoss) -> bool:
         """Return whether a loss affects only corosync links, without which all other needs are met."""
@@ -299,11 +321,15 @@ class DeliberateMoves:
 
     def _affected(self, loss: ConnectivityLoss) -> list[tuple[Host, OwnAddress]]:
         """Return the nodes' addresses that a loss concerns, or nothing if it may concern anything else."""
-        node = self._old.hosts.get(match_device_name(loss.device, self._old.running))
+        node_name = match_device_name(loss.device, self._old.running)
+        node = self._old.hosts.get(node_name)
         if node is None:
             return self._affected_behind_port(loss)
-        ip = parse_address(loss.address.partition("/")[0])
-        address = None if ip is None else node.find(ip)
+        ip_text, _, _ = loss.address.partition("/")
+        ip = parse_address(ip_text)
+        if ip is None:
+            return []
+        address = node.find(ip)
         return [(node, address)] if address else []
 
     def _affected_behind_port(self, loss: ConnectivityLoss) -> list[tuple[Host, OwnAddress]]:
@@ -324,8 +350,10 @@ class DeliberateMoves:
         if (switch := self._old.switches.get(loss.device)) is None:
             return
         for card, cable in self._old.cables.items():
-            is_known = cable.port and not cable.is_guess and card.host in self._old.running
-            if is_known and cable.switch == switch.name and switch.group(cable.port).name == loss.port:
+            is_port_known = bool(cable.port) and not cable.is_guess
+            if not is_port_known or card.host not in self._old.running:
+                continue
+            if cable.switch == switch.name and switch.group(cable.port).name == loss.port:
                 yield card
 
     def _needed_addresses(self, assessment: Assessment, kinds: set[NeedKind]) -> set[Address]:
@@ -337,16 +365,22 @@ class DeliberateMoves:
         return addresses
 
     def _keeps_gateway(self, host: Host, address: OwnAddress) -> bool:
-        """Return whether a host still reaches the VLAN in which its peers reached their gateway."""
+        """Return whether a host still reaches the gateway in the subnet of an old address, if it had one."""
         if not _has_gateway(host, address):
             return True
         new_host = self._new.hosts[host.name]
-        subnet = address.value.network
-        successor = next((entry for entry in new_host.addresses if entry.value.network == subnet), None)
-        if successor is None or not _has_gateway(new_host, successor):
+        in_same_subnet = [
+            entry for entry in new_host.addresses if entry.value.network == address.value.network
+        ]
+        if not in_same_subnet:
             return False
-        if any(result.health is Health.BROKEN for result in self._check.after.needs.values()):
+        successor = in_same_subnet[0]
+        if not _has_gateway(new_host, successor):
             return False
+        has_broken_need = any(result.health is Health.BROKEN for result in self._check.after.needs.values())
+        if has_broken_need:
+            return False
+        # The gateway is assumed to be in the VLAN in which the other hosts had this subnet.
         new_vlan = _vlan_of(self._new, new_host, successor)
         return new_vlan is not None and new_vlan in self._peer_vlans(host, address)
 
@@ -398,8 +432,7 @@ def _has_gateway(host: Host, address: OwnAddress) -> bool:
 def _vlan_of(state: SiteState, host: Host, address: OwnAddress, card: Card | None = None) -> int | None:
     """Return the VLAN in which the frames of an address enter the switches, optionally through one card."""
     for path in host.exits[address.interface]:
-        outer_tag = path.tags[0] if path.tags else None
         for carrier, port in state.switching.carriers(host.name, path.uplink):
             if card is None or card == carrier:
-                return port.vlan(outer_tag)
+                return port.vlan(outer_tag(path))
     return None

@@ -124,12 +124,13 @@ def one_hour_scenario(
     return trial_scenario(network_text(draft), streams, steps, duration_s=HOUR_S, speed=100)
 
 
-def measure_delivery(found: Prediction) -> DeliveryResult:
+def measure_delivery(prediction: Prediction) -> DeliveryResult:
     """Return the packet loss in a simulated hour, ignoring loss during the recovery time after a switch
     restart.
     """
-    history = History(found.records, found.outcome.plan)
+    history = History(prediction.records, prediction.outcome.plan)
     plan = history.plan
+    # A mesh has a second, unicast stream.
     first_stream, *unicast_streams = plan.streams
     snooping = []
     for switch in plan.switches:
@@ -144,23 +145,24 @@ def measure_delivery(found: Prediction) -> DeliveryResult:
     )
 
 
-def explain_losses(found: Prediction, limit: int | None = None) -> dict[Pair, str]:
+def explain_losses(prediction: Prediction, limit: int | None = None) -> dict[Pair, str]:
     """Return the cause of the first packet loss for each sender-receiver pair.
 
     Finding the causes is much slower than the simulation itself. ``limit`` restricts the number of pairs.
     """
-    history = History(found.records, found.outcome.plan)
+    history = History(prediction.records, prediction.outcome.plan)
     causes: dict[Pair, str] = {}
     for stream in history.plan.streams:
         for pair, loss in _losses(history, stream).items():
-            if pair not in causes and len(causes) != limit:
+            has_room = limit is None or len(causes) < limit
+            if has_room and pair not in causes:
                 causes[pair] = explain(history, stream, *pair, loss.at_s).summary
     return causes
 
 
-def explain_first_losses(found: Prediction) -> dict[Pair, str]:
+def explain_first_losses(prediction: Prediction) -> dict[Pair, str]:
     """Return the causes for as many pairs as a report can usefully show."""
-    return explain_losses(found, _MAX_EXPLAINED)
+    return explain_losses(prediction, _MAX_EXPLAINED)
 
 
 def _losses(history: History, stream: PlanStream) -> dict[Pair, DeliveryLoss]:

@@ -51,22 +51,26 @@ def needed_switches(
     draft: Draft, sampled: Collection[str], nodes: Sequence[DraftNode], real_switches: Collection[str]
 ) -> set[str]:
     """Return the ``sampled`` switches, with the bridges and switches that the nodes and queriers need."""
-    kept = set(sampled)
+    needed = set(sampled)
     for node in nodes:
-        kept.update(switch for switch, _ in node.ends)
+        needed.update(switch for switch, _ in node.ends)
 
     bridges = [switch for switch in draft.switches if switch.name not in real_switches]
-    upstream: dict[str, set[str]] = {}
+    upstream_switches: dict[str, set[str]] = {}
+    queriers = []
     for bridge in bridges:
-        upstream[bridge.name] = {switch for switch, _ in bridge_uplinks(draft, bridge.name)}
-    # A bridge that has no sampled host may still be a querier.
-    queriers = [bridge.name for bridge in bridges if bridge.settings.get("querier")]
-    kept |= {name for name in queriers if upstream[name] <= kept}
+        upstream_switches[bridge.name] = {switch for switch, _ in bridge_uplinks(draft, bridge.name)}
+        # A bridge that has no sampled host may still be a querier for the switches in the sample.
+        is_attached_to_sample = upstream_switches[bridge.name].issubset(needed)
+        if bridge.settings.get("querier") and is_attached_to_sample:
+            queriers.append(bridge.name)
+    needed.update(queriers)
 
-    # Each kept bridge needs the switches at the far end of its uplinks.
-    for name in upstream.keys() & kept:
-        kept |= upstream[name]
-    return kept
+    # Each bridge in the sample needs the switches at the far end of its uplinks.
+    needed_bridges = needed.intersection(upstream_switches)
+    for name in needed_bridges:
+        needed |= upstream_switches[name]
+    return needed
 
 
 def without_transit(draft: Draft, bypassed: frozenset[str]) -> Draft:
@@ -103,26 +107,42 @@ def _joined_link(first: DraftLink, second: DraftLink, via: str) -> DraftLink:
 
 def with_mtus(draft: Draft, site: Deployment, size: int) -> Draft:
     """Raise the MTU of nodes that have no host configuration file, so that the cluster's packets fit."""
-    nodes_to_raise = set()
+    nodes = []
+    is_any_raised = False
     for node in draft.nodes:
-        is_too_small = (node.mtu or STANDARD_MTU) < size
-        if is_too_small and uplink(site.hosts, node.name, node.address) is None:
-            nodes_to_raise.add(node.name)
-    if not nodes_to_raise:
+        mtu = node.mtu or STANDARD_MTU
+        if mtu < size and uplink(site.hosts, node.name, node.address) is None:
+            nodes.append(replace(node, mtu=size))
+            is_any_raised = True
+        else:
+            nodes.append(node)
+    if not is_any_raised:
         return draft
-    nodes = tuple(replace(node, mtu=size) if node.name in nodes_to_raise else node for node in draft.nodes)
 
-    # A draft omits a switch's default MTU unless it knows that a node sends jumbo frames.
-    defaults = {name: {"mtu": device.max_packet_size()} for name, device in site.devices.items()}
-    switches = []
-    for switch in draft.switches:
-        settings = {**defaults.get(switch.name, {}), **switch.settings}
-        switches.append(replace(switch, settings=settings))
-
-    cluster_file = next((host.ledger.source for host in site.hosts if host.device.cluster is not None), "")
     reason = f"nodes without a host configuration are assumed to have an MTU of {size}, because of netmtu"
-    assumption = AssumptionCode.MTU.assumption(file=cluster_file, reason=reason)
-    return replace(draft, switches=tuple(switches), nodes=nodes, assumptions=(*draft.assumptions, assumption))
+    assumption = AssumptionCode.MTU.assumption(file=_cluster_file(site), reason=reason)
+    return replace(
+        draft,
+        switches=tuple(_with_default_mtu(switch, site) for switch in draft.switches),
+        nodes=tuple(nodes),
+        assumptions=(*draft.assumptions, assumption),
+    )
+
+
+def _with_default_mtu(switch: DraftSwitch, site: Deployment) -> DraftSwitch:
+    """Add a switch's default MTU, which a draft omits unless it knows that a node sends jumbo frames."""
+    configuration = site.switches.get(switch.name)
+    if configuration is None:
+        return switch
+    return replace(switch, settings={"mtu": configuration.device.max_packet_size(), **switch.settings})
+
+
+def _cluster_file(site: Deployment) -> str:
+    """Return the name of the file that contains the cluster configuration, or an empty string."""
+    for host in site.hosts:
+        if host.device.cluster is not None:
+            return host.ledger.source
+    return ""
 
 
 def vlans_in_use(draft: Draft) -> set[int | None]:
@@ -190,6 +210,7 @@ def _needed_ports(
         members = port.get("members")
         if isinstance(members, tuple):
             group.update(map(str, members))
-        if any((switch.name, part) in connected or repr(part) in other_settings for part in group):
+        has_link = any((switch.name, part) in connected for part in group)
+        if has_link or any(repr(part) in other_settings for part in group):
             needed |= group
     return needed

@@ -31,52 +31,54 @@ def format_forecast(loss: ForecastLoss | None) -> Iterator[str]:
         yield f"if nothing is changed: {loss.receiver} receives no multicast from {loss.sender}"
 
 
-def format_transition(ways: Iterable[TransitionResult]) -> Iterator[str]:
+def format_transition(transitions: Iterable[TransitionResult]) -> Iterator[str]:
     """Yield messages about the multicast loss while a configuration change is applied.
 
     The first message assumes that no precaution is taken. If any precaution reduces the loss, the best
     precaution is also described.
     """
-    results = tuple(ways)
+    results = tuple(transitions)
     if not results:
         return
     yield f"while the change is applied: {describe_loss(results[0])}"
     best = least_disruptive(results)
-    if best is not None and best.first:
+    if best is not None and best.first:  # ``first`` is the precaution to take before the change, if any.
         yield f"  {best.first}: {describe_loss(best)}"
 
 
-def describe_loss(way: TransitionResult) -> str:
+def describe_loss(result: TransitionResult) -> str:
     """Describe the effect of a change on the receivers."""
-    cut_off = _describe_recovery(way)
-    if not way.gaps:
+    cut_off = _describe_recovery(result)
+    if not result.gaps:
         return cut_off or "no node loses multicast"
-    worst = max(way.gaps, key=lambda gap: gap.lasts_s)
-    receiver_count = len({gap.receiver for gap in way.gaps})
+    worst = max(result.gaps, key=lambda gap: gap.lasts_s)
+    receiver_count = len({gap.receiver for gap in result.gaps})
     verb = "loses" if receiver_count == 1 else "lose"
     example = f"{worst.receiver} stops receiving from {worst.sender}"
     onset = f", starting {seconds(worst.after_s)} after the change" if worst.after_s else ""
-    receivers = f"{receiver_count} of {way.nodes} nodes"
+    receivers = f"{receiver_count} of {result.nodes} nodes"
     loss = f"{receivers} {verb} multicast for up to {seconds(worst.lasts_s)}: {example}{onset}"
-    if way.fencing is None:
+    if result.fencing is None:
         return loss
-    outcome = _FENCING.get(way.fencing.state, "a node may be fenced")
-    return f"{loss}; {outcome}: {way.fencing.text} ({DERIVED})"
+    outcome = _FENCING.get(result.fencing.state, "a node may be fenced")
+    return f"{loss}; {outcome}: {result.fencing.text} ({DERIVED})"
 
 
-def _describe_recovery(way: TransitionResult) -> str:
+def _describe_recovery(result: TransitionResult) -> str:
     """Describe when the nodes that were losing multicast before a change recover.
 
     Return an empty string if there are no such nodes.
     """
-    count = len(way.cut_off)
+    count = len(result.cut_off)
     if not count:
         return ""
-    nodes = "all nodes" if count == way.nodes else f"{count} of {way.nodes} nodes"
+    affects_all = count == result.nodes
+    nodes = "all nodes" if affects_all else f"{count} of {result.nodes} nodes"
     are, recover = ("is", "recovers") if count == 1 else ("are", "recover")
-    if way.heard_after_s is None:
+    if result.heard_after_s is None:
         return f"{nodes} {are} already losing multicast, and some loss continues after the change"
-    recovery_time = seconds(max(1.0, way.heard_after_s))
-    others_clause = "" if count == way.nodes else "; no other node is affected"
-    recovery = f"{recover} {recovery_time} after the change"
-    return f"{nodes} {are} already losing multicast and {recovery}{others_clause}"
+    recovery_time = seconds(max(1.0, result.heard_after_s))
+    message = f"{nodes} {are} already losing multicast and {recover} {recovery_time} after the change"
+    if not affects_all:
+        message += "; no other node is affected"
+    return message

@@ -12,10 +12,7 @@ from functools import cached_property, partial
 from ipaddress import IPv6Address
 
 from multicast_harness._internal.analysis.verdicts.model import FencingState
-from multicast_harness._internal.assumptions import (
-    Assumption,
-    AssumptionCode,
-)
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.ingest.draft.fencing import guess_fencing
@@ -48,10 +45,7 @@ from multicast_harness._internal.workflows.change_check.inventory import Invento
 from multicast_harness._internal.workflows.change_check.line_diff import SettingChange, Unverified
 from multicast_harness._internal.workflows.change_check.losses import ConnectivityLoss
 from multicast_harness._internal.workflows.change_check.matched_lags import MatchedLags, find_matched_lags
-from multicast_harness._internal.workflows.change_check.needs_check import (
-    NeedOptions,
-    check_needs,
-)
+from multicast_harness._internal.workflows.change_check.needs_check import NeedOptions, check_needs
 from multicast_harness._internal.workflows.change_check.network_assumptions import (
     draft_in_vlan,
     network_assumptions,
@@ -151,7 +145,7 @@ class ChangeCheck:
             return ()
         # On an invented network, only the hosts' firewalls and snooping settings can cause a real loss.
         has_rules = any(old or new for old, new in self._pairing.firewalls)
-        if self._is_invented and not (has_rules or self._host_snooping_changes()):
+        if self._is_invented and not has_rules and not self._host_snooping_changes():
             return ()
 
         groups = [group for group in self._networks.changed_vlans if self._is_selected(group.vlans)]
@@ -189,9 +183,9 @@ class ChangeCheck:
     def _is_ipv6_cluster(self) -> bool:
         """Whether the cluster sends its messages to an IPv6 multicast group."""
         config = self._today.cluster
-        return (
-            config is not None and config.transport.needs_multicast and isinstance(config.group, IPv6Address)
-        )
+        if config is None:
+            return False
+        return config.transport.needs_multicast and isinstance(config.group, IPv6Address)
 
     @property
     def _is_invented(self) -> bool:
@@ -202,7 +196,8 @@ class ChangeCheck:
         """Return whether the simulation of a network, rather than reachability, decides on connectivity."""
         if network.is_cluster and self._inventory.is_cabling_known:
             return True
-        return not self._switch_comparison.changed_vlans.issuperset(network.vlans)
+        is_covered_by_reachability = self._switch_comparison.changed_vlans.issuperset(network.vlans)
+        return not is_covered_by_reachability
 
     def run(self, campaign: Batch, on_progress: Callable[[int, str], None]) -> CheckResult:
         """Simulate the networks that a configuration change affects, and classify every changed line.
@@ -212,9 +207,8 @@ class ChangeCheck:
         """
         comparisons, inconclusive = self._compare_networks(campaign, on_progress)
         # Simulating corosync adds nothing if its network already loses traffic.
-        cluster = None
-        if not any(comparison.worse and comparison.network.is_cluster for comparison in comparisons):
-            cluster = self._check_cluster(campaign)
+        cluster_loses_traffic = any(result.worse and result.network.is_cluster for result in comparisons)
+        cluster = None if cluster_loses_traffic else self._check_cluster(campaign)
 
         findings = self._findings(comparisons, cluster)
         unverified = [finding for finding in findings if isinstance(finding, Unverified)]
@@ -244,6 +238,7 @@ class ChangeCheck:
     def _assumptions_among(
         self, findings: Sequence[Finding], comparisons: Sequence[NetworkComparison]
     ) -> list[Assumption]:
+        """Return the assumptions among the findings that are worth reporting, given the simulations."""
         assumptions = [finding for finding in findings if isinstance(finding, Assumption)]
         assumptions = summarise_recorded_faults(assumptions, self._before, self._after)
         if not any(comparison.worse for comparison in comparisons):
@@ -282,10 +277,9 @@ class ChangeCheck:
         comparisons, unverified = [], []
         for done, network in enumerate(self.networks):
             vlan_label = f"VLAN {network.vlans[0]}"
+            announce_step = partial(_announce, on_progress, done, vlan_label)
             try:
-                comparison = self._compare(
-                    network, campaign, partial(_announce, on_progress, done, vlan_label)
-                )
+                comparison = self._compare(network, campaign, announce_step)
             except ScenarioError as error:
                 reason = f"{vlan_label} cannot be simulated: {error.problems[0].message}"
                 unverified += self._report_unverified(reason)
@@ -339,7 +333,9 @@ class ChangeCheck:
 
         def blame(is_repaired: IsRepaired) -> tuple[Culprit, ...]:
             return self._blame.find(
-                lambda files: is_repaired(self._site_with(files)), lambda _: True, _MAX_SIMULATIONS
+                is_repaired=lambda files: is_repaired(self._site_with(files)),
+                is_involved=lambda _file: True,
+                max_trials=_MAX_SIMULATIONS,
             )
 
         return ClusterCheck(
@@ -384,6 +380,12 @@ class ChangeCheck:
         comparison = simulate(network, campaign, on_progress, self._cluster_traffic(network))
         if not comparison.worse:
             return comparison
+        return replace(comparison, responsible=self._responsible_lines(comparison, campaign, on_progress))
+
+    def _responsible_lines(
+        self, comparison: NetworkComparison, campaign: Batch, on_progress: Callable[[str], None]
+    ) -> tuple[Culprit, ...]:
+        """Return the changed lines whose reversal removes the regression in a simulated network."""
         network = comparison.network
         switch_files: set[str] = set()
         for switch in network.today.draft.switches:
@@ -395,12 +397,15 @@ class ChangeCheck:
 
         def is_repaired(files: Sequence[InputFile]) -> bool:
             on_progress("search for the responsible lines")
-            networks, site = self._networks, self._site_with(files)
-            if network.link is not None:
-                networks, site = self._other_links[network.link], site.on_link(network.link, self._today)
-            return comparison.is_repaired_by(networks.remodel(network, site), campaign)
+            site = self._site_with(files)
+            if network.link is None:
+                model = self._networks.remodel(network, site)
+            else:
+                site_on_link = site.on_link(network.link, self._today)
+                model = self._other_links[network.link].remodel(network, site_on_link)
+            return comparison.is_repaired_by(model, campaign)
 
-        return replace(comparison, responsible=self._blame.find(is_repaired, is_involved, _MAX_SIMULATIONS))
+        return self._blame.find(is_repaired, is_involved, _MAX_SIMULATIONS)
 
     def _cluster_traffic(self, network: SimulatedNetwork) -> dict[str, object] | None:
         """Return a corosync traffic entry to test whether packet loss during the rollout causes fencing."""
@@ -431,7 +436,8 @@ class ChangeCheck:
     def _inventory(self) -> Inventory:
         site = self._today
         cluster_draft = site.draft(None)
-        if self._vlan is not None and (not cluster_draft.cluster or cluster_draft.is_vlan_guessed):
+        is_cluster_vlan_known = bool(cluster_draft.cluster) and not cluster_draft.is_vlan_guessed
+        if self._vlan is not None and not is_cluster_vlan_known:
             cluster_draft = draft_in_vlan(site, self._vlan, detected=cluster_draft, source=self._cluster_file)
         addresses = {node.name: node.address for node in cluster_draft.nodes}
         return Inventory(
@@ -499,12 +505,17 @@ class ChangeCheck:
     def _topologies(self) -> list[Draft]:
         """Return the drafts of all corosync links before the change, if the result depends on them."""
         # A guess about the topology also matters if it is the reason why no network is simulated.
-        devices = [pair for pair in self._pairing.devices if pair.old.device.cluster is None]
-        has_changed_device = any(any(map(is_setting, pair.changes)) for pair in devices)
-        if not (self.networks or has_changed_device):
+        if not self.networks and not self._has_changed_device():
             return []
         other_links = [link.today_cluster for link in self._other_links.values()]
         return [self._inventory.cluster, *other_links]
+
+    def _has_changed_device(self) -> bool:
+        """Return whether a setting changes in any file other than the cluster configuration."""
+        for pair in self._pairing.devices:
+            if pair.old.device.cluster is None and any(is_setting(change) for change in pair.changes):
+                return True
+        return False
 
     # --- the lines ------------------------------------------------------------------------------------------
 
@@ -574,12 +585,9 @@ class ChangeCheck:
 
     def _obstructed_changes(self) -> list[Unverified]:
         """Report the changed multicast settings as unverified if an unmodelled feature could affect them."""
-        obstacles = find_obstacles(
-            self.networks,
-            self._networks.planned_cluster,
-            {pair.new.ledger.source for pair in self._hosts if is_host(pair.new)},
-            is_unicast=bool(self._unicast_transport),
-        )
+        host_files = {pair.new.ledger.source for pair in self._hosts if is_host(pair.new)}
+        cluster, is_unicast = self._networks.planned_cluster, bool(self._unicast_transport)
+        obstacles = find_obstacles(self.networks, cluster, host_files, is_unicast=is_unicast)
         if not obstacles or not self._simulated_lines:
             return []
         reason = f"the effect of this change depends on {obstacles[0].location}: {obstacles[0].reason}"

@@ -95,17 +95,20 @@ class _Switch:
         return self._multicast[vlan]
 
     def querier_address(self, vlan: int) -> tuple[int, ...] | None:
-        """Return the IP address that a switch uses in a VLAN's querier election.
+        """Return the octets of the IP address that a switch uses in a VLAN's querier election.
 
-        Return None if the switch has no querier in that VLAN.
+        Return None if the switch has no querier in that VLAN, and no octets if the address is unknown.
         """
         settings = self.multicast(vlan)
-        is_on = State.ENABLED in {settings["querier.global"], settings["querier.state"]}
-        if not (is_on or settings.get("interface.pim") or settings.get("interface.runs_igmp")):
+        has_snooping_querier = State.ENABLED in {settings["querier.global"], settings["querier.state"]}
+        is_multicast_router = settings.get("interface.pim") or settings.get("interface.runs_igmp")
+        if not has_snooping_querier and not is_multicast_router:
             return None
-        address = next((str(settings[key]) for key in _ADDRESSES if key in settings), "")
-        octets = address.partition("/")[0].split(".")
-        return tuple(int(octet) for octet in octets if octet.isdecimal())
+        for key in _ADDRESSES:
+            if key in settings:
+                address, _, _ = str(settings[key]).partition("/")
+                return tuple(int(octet) for octet in address.split(".") if octet.isdecimal())
+        return ()
 
     def is_mld_querier(self, vlan: int) -> bool:
         settings = self.multicast(vlan)
@@ -133,17 +136,19 @@ class _Switch:
         port = self._ports.get(name)
         if port is None:
             return None
-        group = self._ports.get(port.lag, port)
+        group = self._ports.get(port.lag, port)  # the LAG of the port, or else the port itself
         if name not in self._port_settings:
-            members = (self._ports[member] for member in group.members if member in self._ports)
-            self._port_settings[name] = repr((_settings(port), _settings(group), *map(_settings, members)))
-        membership = (
-            group.vlan == vlan,
-            group.native == vlan,
-            group.native is None,
-            vlan in member_vlans(group),
-        )
-        return self._port_settings[name], membership
+            self._port_settings[name] = self._describe_port(port, group)
+        is_access_vlan = group.vlan == vlan
+        is_native_vlan = group.native == vlan
+        lacks_native_vlan = group.native is None
+        is_member = vlan in member_vlans(group)
+        return self._port_settings[name], (is_access_vlan, is_native_vlan, lacks_native_vlan, is_member)
+
+    def _describe_port(self, port: Port, group: Port) -> str:
+        """Return the settings of a port, its LAG and the LAG's members, as a text that can be compared."""
+        members = [self._ports[name] for name in group.members if name in self._ports]
+        return repr([_settings(part) for part in (port, group, *members)])
 
     def forwards(self, name: str, vlan: int) -> bool:
         return self._device.has_vlan(vlan) is not False and vlan in member_vlans(self._ports[name])
@@ -152,14 +157,18 @@ class _Switch:
         return self._ports[name].native
 
     def tagging(self, name: str) -> Hashable:
+        """Return the native VLAN and the allowed VLANs of a port, or None for an unknown port."""
         port = self._ports.get(name)
-        return port and (port.native, port.allowed)
+        if port is None:
+            return None
+        return port.native, port.allowed
 
     @cached_property
-    def all_vlans(self) -> Hashable:
+    def querier_vlans(self) -> Hashable:
         """The settings of the VLANs in which the switch is a querier."""
         vlans = {*self._device.vlans, *self._device.named}
-        return frozenset((n, self.vlan(n)) for n in vlans if self.querier_address(n) is not None)
+        with_querier = [vlan for vlan in vlans if self.querier_address(vlan) is not None]
+        return frozenset((vlan, self.vlan(vlan)) for vlan in with_querier)
 
     @cached_property
     def _general(self) -> str:
@@ -169,9 +178,17 @@ class _Switch:
 
 def _settings(port: Port) -> tuple[object, ...]:
     """Return the settings of a port, without its names and its VLAN membership."""
-    values = [getattr(port, field.name) for field in fields(port) if field.name not in _NOT_COMPARED]
-    options = sorted((key, value) for key, value in port.settings.items() if key != "name")
-    return *values, options, port.mlag is None
+    compared_fields = [field.name for field in fields(port) if field.name not in _NOT_COMPARED]
+    values = [getattr(port, name) for name in compared_fields]
+    options = {key: value for key, value in port.settings.items() if key != "name"}
+    is_mlag = port.mlag is not None  # The number of an MLAG is only a name.
+    return values, sorted(options.items()), is_mlag
+
+
+def _lowest_addresses(addresses: Iterable[tuple[int, ...] | None]) -> list[tuple[int, ...]]:
+    """Return the querier addresses that get distinct ranks. None stands for a switch without a querier."""
+    distinct = {address for address in addresses if address is not None}
+    return sorted(distinct)[:_KEPT_PER_KIND]
 
 
 def _rank(address: tuple[int, ...] | None, lowest: Sequence[tuple[int, ...]]) -> int | None:
@@ -218,27 +235,32 @@ class Grouping:
         kinds = self._switch_kinds(vlan, setting_kinds, attached)
         places = self._places(kinds)
 
+        # Choose the representatives, add the switches that connect them, and shorten the long chains.
         queriers = self._queriers(vlan, ranks)
-        chosen = _choose_switches(places, attached, queriers)
-        needed = chosen | self._mlag_switches
-        kept = self._connected(needed, kinds)
-        bypassed = self._repeated_switches(kept, needed | queriers, setting_kinds, vlan)
+        representatives = _choose_switches(places, attached, queriers)
+        needed = representatives | self._mlag_switches
+        sampled = self._connected(needed, kinds)
+        bypassed = self._repeated_switches(sampled, needed | queriers, setting_kinds, vlan)
 
-        selected: set[AttachedHost] = set()
+        # A host on a switch that is not in the input belongs to no group, so no other host represents it.
+        sampled_hosts = {host for host in hosts if host.switch not in attached}
         shape: Counter[Hashable] = Counter()
-        for name in kept - bypassed:
-            # A switch that only connects the chosen switches contributes no hosts.
-            host_groups = attached[name] if name in chosen else {}
-            selected.update(_representative_hosts(host_groups))
+        for name in sampled - bypassed:
+            # A switch that only connects the representatives contributes no hosts.
+            host_groups = attached[name] if name in representatives else {}
+            sampled_hosts.update(_representative_hosts(host_groups))
             shape[places[name], _sampled_group_sizes(host_groups)] += 1
+
+        # An access list may name the subnet of one VLAN, so no two VLANs then have the same shape.
+        distinguishing_vlan = vlan if self._has_acls else None
+        is_changed = any(self._is_changed(name, vlan, ranks[name], attached[name]) for name in sampled)
         return Sample(
-            switches=frozenset(kept),
+            switches=frozenset(sampled),
             bypassed=frozenset(bypassed),
-            hosts=tuple(host for host in hosts if host in selected or host.switch not in attached),
+            hosts=tuple(host for host in hosts if host in sampled_hosts),
             host_count=len({host.name for host in hosts}),
-            # An access list may name the subnet of one VLAN.
-            shape=(frozenset(shape.items()), self._has_acls and vlan),
-            is_changed=any(self._is_changed(name, vlan, ranks[name], attached[name]) for name in kept),
+            shape=(frozenset(shape.items()), distinguishing_vlan),
+            is_changed=is_changed,
         )
 
     def _is_changed(self, switch: str, vlan: int, ranks: _Ranks, host_groups: _HostGroups) -> bool:
@@ -308,9 +330,9 @@ class Grouping:
         """Return the switches whose queries affect a VLAN before or after the change."""
         queriers = set()
         for name, (old, new) in self._switches.items():
-            is_igmp_querier = ranks[name] != (None, None)
+            is_igmp_querier = ranks[name].old is not None or ranks[name].new is not None
             is_mld_querier = old.is_mld_querier(vlan) or new.is_mld_querier(vlan)
-            queries_other_vlan = self._shares_queriers and (old.all_vlans or new.all_vlans)
+            queries_other_vlan = self._shares_queriers and (old.querier_vlans or new.querier_vlans)
             if is_igmp_querier or is_mld_querier or queries_other_vlan:
                 queriers.add(name)
         return queriers
@@ -331,7 +353,7 @@ class Grouping:
 
     def _switch(self, side: _Switch, vlan: int) -> Hashable:
         """Return the settings that affect a VLAN. With a shared querier state, other VLANs do too."""
-        other_vlans = side.all_vlans if self._shares_queriers else None
+        other_vlans = side.querier_vlans if self._shares_queriers else None
         return side.vlan(vlan), other_vlans
 
     def _port(self, side: _Switch, port: str, vlan: int) -> tuple[Hashable, Hashable]:
@@ -346,12 +368,8 @@ class Grouping:
         """
         old_addresses = {name: old.querier_address(vlan) for name, (old, _) in self._switches.items()}
         new_addresses = {name: new.querier_address(vlan) for name, (_, new) in self._switches.items()}
-        old_lowest = sorted({address for address in old_addresses.values() if address is not None})[
-            :_KEPT_PER_KIND
-        ]
-        new_lowest = sorted({address for address in new_addresses.values() if address is not None})[
-            :_KEPT_PER_KIND
-        ]
+        old_lowest = _lowest_addresses(old_addresses.values())
+        new_lowest = _lowest_addresses(new_addresses.values())
         ranks = {}
         for name in self._switches:
             old_rank = _rank(old_addresses[name], old_lowest)
@@ -366,7 +384,9 @@ class Grouping:
         equivalent switches.
         """
         places: dict[str, int] = {}
-        for root in sorted(kinds, key=lambda name: -len(self._links[name])):
+        # Each connected part of the network is searched breadth first, from its switch with the most links.
+        most_links_first = sorted(kinds, key=lambda name: len(self._links[name]), reverse=True)
+        for root in most_links_first:
             if root in places:
                 continue
             places[root] = self._kind_number(("root", root))
@@ -386,22 +406,28 @@ class Grouping:
         return places
 
     def _repeated_switches(
-        self, kept: set[str], needed: set[str], setting_kinds: Mapping[str, int], vlan: int
+        self, sampled: set[str], needed: set[str], setting_kinds: Mapping[str, int], vlan: int
     ) -> set[str]:
         """Return the switches that only pass traffic between two switches of their own kind."""
         if self._has_loop:  # a shorter path could change the spanning tree
             return set()
-        kinds = {name: self._transit_kind(name, kept, setting_kinds[name], vlan) for name in kept}
+        kinds = {name: self._transit_kind(name, sampled, setting_kinds[name], vlan) for name in sampled}
         repeated = set()
-        for name in kept - needed:
-            neighbours = [link.far_switch for link in self._links[name] if link.far_switch in kept]
-            if kinds[name] is not None and all(kinds[neighbour] == kinds[name] for neighbour in neighbours):
+        for name in sampled - needed:
+            if kinds[name] is None:
+                continue
+            links = self._links_within(name, sampled)
+            if all(kinds[link.far_switch] == kinds[name] for link in links):
                 repeated.add(name)
         return repeated
 
-    def _transit_kind(self, name: str, kept: set[str], setting_kind: int, vlan: int) -> Hashable:
+    def _links_within(self, switch: str, sampled: set[str]) -> list[_Link]:
+        """Return the links of a switch that lead to another switch of the sample."""
+        return [link for link in self._links[switch] if link.far_switch in sampled]
+
+    def _transit_kind(self, name: str, sampled: set[str], setting_kind: int, vlan: int) -> Hashable:
         """Return the settings of a switch that has two links whose ports are all alike, or else None."""
-        links = [link for link in self._links[name] if link.far_switch in kept]
+        links = self._links_within(name, sampled)
         if len(links) != 2:
             return None
         port_settings = set()
@@ -483,13 +509,19 @@ def _surplus_switches(
     neighbours: Mapping[str, set[str]], needed: set[str], kinds: Mapping[str, int]
 ) -> list[str]:
     """Return the unneeded switches that are dead ends, or that run parallel to enough equivalent ones."""
+    # Switches of one kind with the same neighbours have the same role. The needed ones are counted first.
     roles = {name: (kinds[name], frozenset(neighbours[name])) for name in neighbours}
-    switches_per_role = Counter(roles[name] for name in needed & neighbours.keys())
+    switches_per_role: Counter[Hashable] = Counter()
+    for name, role in roles.items():
+        if name in needed:
+            switches_per_role[role] += 1
+
     surplus = []
     for name, role in roles.items():
         if name in needed:
             continue
         switches_per_role[role] += 1
-        if len(neighbours[name]) <= 1 or switches_per_role[role] > _KEPT_PER_KIND:
+        is_dead_end = len(neighbours[name]) <= 1
+        if is_dead_end or switches_per_role[role] > _KEPT_PER_KIND:
             surplus.append(name)
     return surplus

@@ -30,8 +30,11 @@ class HostPorts:
 
     @cached_property
     def _candidates(self) -> list[Candidate]:
-        names = possible_host_names(self._host)[:1]
-        return self._inventory.cabling.candidates(names) if names else []
+        """The switch ports that may lead to the host, according to the first of its possible names."""
+        names = possible_host_names(self._host)
+        if not names:
+            return []
+        return self._inventory.cabling.candidates(names[:1])
 
     @cached_property
     def _cards(self) -> set[str]:
@@ -40,7 +43,9 @@ class HostPorts:
         parents = {interface.parent for interface in interfaces.values()}
         cards = set()
         for name, interface in interfaces.items():
-            if not interface.kind and (interface.master or interface.addresses or name in parents):
+            is_card = not interface.kind  # Only a virtual interface has a kind.
+            is_used = interface.master or interface.addresses or name in parents
+            if is_card and is_used:
                 cards.add(name)
         return cards - {"lo"}
 
@@ -50,14 +55,22 @@ class HostPorts:
         carried = {}
         for card in self._cards:
             ports = self._ports(card)
-            if ports and all(map(self._has_known_vlans, ports)):
-                carried[card] = frozenset[int]().union(*map(self._vlans, ports))
+            if not ports or not all(self._has_known_vlans(port) for port in ports):
+                continue
+            vlans: set[int] = set()
+            for port in ports:
+                vlans |= self._vlans(port)
+            carried[card] = frozenset(vlans)
         return carried
 
     @cached_property
     def disabled_cards(self) -> set[str]:
         """The cards that may be connected to a switch port that is shut down."""
-        return {card for card in self._cards if any(port.is_down for port in self._ports(card))}
+        disabled = set()
+        for card in self._cards:
+            if any(port.is_down for port in self._ports(card)):
+                disabled.add(card)
+        return disabled
 
     @cached_property
     def port_delays_s(self) -> dict[str, float]:
@@ -97,30 +110,39 @@ class HostPorts:
 
     def _ports(self, card: str) -> list[Candidate]:
         """Return the ports of which one leads to a card, or an empty list if it may use another port."""
-        if named := self._ports_naming(card):
-            return named
+        card_ports = self._ports_naming(card)
+        if card_ports:
+            return card_ports
+
         master = self._host.device.network.interfaces[card].master
         bond = self._host.device.lags.get(master)
         if bond is not None:
             # Ports that name the card's bond must form a LAG, or be numerous enough for all its members.
-            ports = self._ports_naming(bond.name)
-            if any(port.lag for port in ports) or self._count_links(ports) >= len(bond.members):
-                return ports
+            bond_ports = self._ports_naming(bond.name)
+            forms_lag = any(port.lag for port in bond_ports)
+            if forms_lag or self._count_links(bond_ports) >= len(bond.members):
+                return bond_ports
+
         # Ports that name only the host must be numerous enough for all cards without a port.
-        host_only_ports = []
+        host_ports = self._ports_naming_only_host()
+        unplaced_cards = [name for name in self._cards if not self._ports_naming(name)]
+        if self._count_links(host_ports) < len(unplaced_cards):
+            return []
+        return host_ports
+
+    def _ports_naming_only_host(self) -> list[Candidate]:
+        ports = []
         for port in self._candidates:
             names_interface = INTERFACE.search(port.text) or port.names_any(self._cards)
             if not names_interface:
-                host_only_ports.append(port)
-        unplaced_cards = [name for name in self._cards if not self._ports_naming(name)]
-        if self._count_links(host_only_ports) < len(unplaced_cards):
-            return []
-        return host_only_ports
+                ports.append(port)
+        return ports
 
     def _ports_naming(self, interface: str) -> list[Candidate]:
         return [port for port in self._candidates if port.names_any([interface])]
 
     def _count_links(self, ports: Collection[Candidate]) -> int:
+        """Count the cables that end on some ports. A LAG has one cable for each member."""
         links: set[End] = set()
         for port in ports:
             names = port.lag.members if port.lag is not None else [port.name]
@@ -138,7 +160,10 @@ class HostPorts:
         # A port without any VLAN setting may belong to a switch that ignores VLAN tags.
         port = index.parsed(switch, name)
         is_configured = bool(port.vlan or port.allowed) or port.mode == "trunk"
-        return is_configured and port.mode in KNOWN_MODES and index.port(switch, name).mode != "routed"
+        if not is_configured or port.mode not in KNOWN_MODES:
+            return False
+        port_with_defaults = index.port(switch, name)
+        return port_with_defaults.mode != "routed"
 
     def _vlans(self, candidate: Candidate) -> frozenset[int]:
         switch, name = candidate.group
@@ -149,13 +174,16 @@ class HostPorts:
 
 def _may_carry_unlisted_vlans(switch: Configuration, port: str) -> bool:
     """Return whether a layer 3 interface, a VLAN interface or an unstored statement adds VLANs to a port."""
-    if any(port in {interface.name, interface.parent} for interface in switch.device.routed.values()):
-        return True
-    if any(interface.over == port for interface in switch.device.vlan_ifs.values()):
-        return True
-    return any(
-        port in subjects and _OTHER_VLANS.search(clause.text) for clause, subjects in statements(switch)
-    )
+    for routed in switch.device.routed.values():
+        if port in {routed.name, routed.parent}:
+            return True
+    for vlan_interface in switch.device.vlan_ifs.values():
+        if vlan_interface.over == port:
+            return True
+    for clause, subjects in statements(switch):
+        if port in subjects and _OTHER_VLANS.search(clause.text):
+            return True
+    return False
 
 
 def _any_names(ports: Collection[Candidate], interfaces: Collection[str]) -> bool:

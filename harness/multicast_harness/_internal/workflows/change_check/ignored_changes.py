@@ -20,7 +20,7 @@ def ignored_change_notes(pairs: Iterable[DevicePair], files: Iterable[InputFile]
 
     ``files`` contains the old and the new input.
     """
-    members: dict[int, Member] = {}
+    members: dict[int, Member] = {}  # the file of each configuration, by the configuration's ``id``
     for file in files:
         for configuration in file.configurations:
             members[id(configuration)] = file.member

@@ -89,9 +89,12 @@ class Inventory:
         The tuple is empty if any address is unknown, or if the nodes may also use addresses in other
         networks.
         """
-        nodes = self.cluster.nodes
-        is_known = not self.is_routed and all(node.address and not node.has_made_up_address for node in nodes)
-        return tuple(sorted(self.host_addresses)) if is_known else ()
+        if self.is_routed:
+            return ()
+        for node in self.cluster.nodes:
+            if not node.address or node.has_made_up_address:
+                return ()
+        return tuple(sorted(self.host_addresses))
 
     @cached_property
     def cabling(self) -> Cabling:
@@ -108,18 +111,32 @@ class Inventory:
     @property
     def is_vlan_guessed(self) -> bool:
         """Whether a cluster is configured, and the input does not show its VLAN."""
-        return bool(self.cluster.cluster) and self.cluster.is_vlan_guessed
+        return self._has_cluster_config and self.cluster.is_vlan_guessed
 
     @property
     def has_unplaced_nodes(self) -> bool:
         """Whether a configured cluster has a node whose switch port is unknown."""
-        return bool(self.cluster.cluster) and not all(node.why for node in self.cluster.nodes)
+        return self._has_cluster_config and self._has_guessed_node
 
     @property
     def is_cabling_known(self) -> bool:
         """Whether a cluster is configured, and the input shows the ports of all its nodes and links."""
-        links = self.cluster.links
-        return bool(self.cluster.cluster) and not self.has_unplaced_nodes and all(link.why for link in links)
+        return self._has_cluster_config and not self._has_guessed_node and not self._has_guessed_link
+
+    @property
+    def _has_cluster_config(self) -> bool:
+        """Whether the input configures the cluster. Otherwise, the importer has invented it."""
+        return bool(self.cluster.cluster)
+
+    @property
+    def _has_guessed_node(self) -> bool:
+        """Whether the switch port of a node is a guess. ``why`` cites the evidence for a port."""
+        return not all(node.why for node in self.cluster.nodes)
+
+    @property
+    def _has_guessed_link(self) -> bool:
+        """Whether a link between switches is a guess. ``why`` cites the evidence for a link."""
+        return not all(link.why for link in self.cluster.links)
 
     def usage(self, switch: str, name: str) -> Usage:
         """Return whether a device is connected to a port or LAG."""
@@ -137,9 +154,8 @@ class Inventory:
         """The ports and LAGs that are simulated with a device connected, keyed by switch and then by port."""
         simulated = {Usage.USED}
         # A guessed cable may end on any port of the default VLAN.
-        is_node_guessed = not all(node.why for node in self.cluster.nodes)
-        is_link_guessed = not all(link.why for link in self.cluster.links)
-        if self.cluster_vlan == DEFAULT_VLAN and (is_node_guessed or is_link_guessed):
+        has_guessed_cable = self._has_guessed_node or self._has_guessed_link
+        if self.cluster_vlan == DEFAULT_VLAN and has_guessed_cable:
             simulated.add(Usage.UNKNOWN)
 
         in_use: dict[str, dict[str, Interface]] = {}
@@ -197,10 +213,11 @@ class Inventory:
         switch, port_name = end
         port = self.index.port(switch, port_name)
         peer = self._mlag_peers.get(switch)
-        if peer is None or (port.mlag is None and not port.is_peer_link):
+        belongs_to_mlag = port.mlag is not None or port.is_peer_link
+        if peer is None or not belongs_to_mlag:
             return None
-        for name, other in self.index.ports(peer).items():
-            if (other.mlag, other.is_peer_link) == (port.mlag, port.is_peer_link):
+        for name, peer_port in self.index.ports(peer).items():
+            if peer_port.mlag == port.mlag and peer_port.is_peer_link == port.is_peer_link:
                 return peer, name
         return None
 
@@ -212,17 +229,18 @@ class Inventory:
     def node_ports(self) -> frozenset[tuple[str, str]]:
         """The ports and LAGs that connect to a cluster node, directly or through the node's bridge."""
         draft = self.cluster
-        if not draft.cluster:
+        if not self._has_cluster_config:
             return frozenset()
-        bridges = {node.on for node in draft.nodes} - self.switches.keys()
+        bridges = {node.on for node in draft.nodes if node.on not in self.switches}
         ends: list[tuple[str, str]] = []
         for node in draft.nodes:
             ends += node.ends
+        # A bridge reaches the switches through a bond, whose ends the bridge lists, or through a link.
         for switch in draft.switches:
             if switch.name in bridges:
                 ends += switch.ends
         for link in draft.links:
-            if not bridges.isdisjoint(link.between):
+            if any(name in bridges for name in link.between):
                 ends += link.ends
         groups = [self._group(*end) for end in ends]
         return frozenset(group for group in groups if group is not None)
@@ -253,8 +271,10 @@ class Inventory:
         """Maps each VLAN to the switches that have an IP address in that VLAN."""
         gateways: dict[int, list[str]] = {}
         for switch, configuration in self.switches.items():
-            for routed in (*configuration.device.routed.values(), *configuration.device.management.values()):
-                if routed.vlan is not None and routed.address != "none" and not routed.is_down:
+            device = configuration.device
+            for routed in (*device.routed.values(), *device.management.values()):
+                has_active_address = routed.address != "none" and not routed.is_down
+                if routed.vlan is not None and has_active_address:
                     gateways.setdefault(routed.vlan, []).append(switch)
         return gateways
 
@@ -298,10 +318,12 @@ class Inventory:
     @cached_property
     def is_routed(self) -> bool:
         """Whether cluster traffic may be routed: between subnets, to a quorum device or in an overlay."""
-        has_vxlan = any(
-            assumption.has_topic(AssumptionTopic.VXLAN) for assumption in self.cluster.assumptions
-        )
-        return bool(self.overlay_switches) or has_vxlan or self.is_routed_without_overlay
+        if self.overlay_switches:
+            return True
+        for assumption in self.cluster.assumptions:
+            if assumption.has_topic(AssumptionTopic.VXLAN):
+                return True
+        return self.is_routed_without_overlay
 
     @cached_property
     def is_routed_without_overlay(self) -> bool:
@@ -309,9 +331,13 @@ class Inventory:
         if any(map(_filters_bridged_traffic, self.switches.values())):
             return True
         # The node list has no prefix lengths, so addresses in different /24 networks count as routed.
-        nodes = [node for node in self.cluster.nodes if node.address and not node.has_made_up_address]
-        subnets = {node.address.rpartition(".")[0] for node in nodes}
-        return len(subnets) > 1 or _OTHER_NETWORKS.search(self.cluster.cluster) is not None
+        subnets = set()
+        for node in self.cluster.nodes:
+            if node.address and not node.has_made_up_address:
+                first_three_octets, _, _ = node.address.rpartition(".")
+                subnets.add(first_three_octets)
+        config_text = self.cluster.cluster
+        return len(subnets) > 1 or _OTHER_NETWORKS.search(config_text) is not None
 
     @cached_property
     def host_addresses(self) -> frozenset[str]:
@@ -341,11 +367,12 @@ class Inventory:
             return Usage.USED if names_any(port.description, self.device_names) else Usage.SPARE
 
         device = self.switches[switch].device
-        has_settings = any((port.description, port.lag, port.members, port.settings.keys() - {"name"}))
+        has_options = any(key != "name" for key in port.settings)
+        has_settings = bool(port.description or port.lag or port.members or has_options)
         if port.mode == "routed" and not has_settings:
             return Usage.USED if _has_address(device, port.name) else Usage.UNUSED
         is_trunk = Interface(device, self.index.parsed(switch, port.name)).is_trunk
-        is_in_default_vlan = (port.vlan or DEFAULT_VLAN) == DEFAULT_VLAN
+        is_in_default_vlan = not port.vlan or port.vlan == DEFAULT_VLAN
         if has_settings or is_trunk or not is_in_default_vlan:
             return Usage.USED
         return Usage.UNKNOWN
@@ -366,20 +393,28 @@ class Inventory:
     @cached_property
     def _uses_default_vlan(self) -> bool:
         """Whether anything suggests that hosts are connected to ports without any settings."""
-        used = (self.index.port(*end) for end, usage in self._evident_usage.items() if usage is Usage.USED)
-        access_vlans = {port.vlan for port in used if port.mode == "access"}
+        access_vlans = set()
+        for (switch, name), usage in self._evident_usage.items():
+            if usage is not Usage.USED:
+                continue
+            port = self.index.port(switch, name)
+            if port.mode == "access":
+                access_vlans.add(port.vlan)
         # If no access port is known to be in use, nothing shows that the hosts use another VLAN.
         if not access_vlans or DEFAULT_VLAN in access_vlans:
             return True
-        may_have_nodes = self.cluster_vlan == DEFAULT_VLAN or self.cluster.is_vlan_guessed
-        return DEFAULT_VLAN in self.gateways or (self.has_unplaced_nodes and may_have_nodes)
+        if DEFAULT_VLAN in self.gateways:
+            return True
+        # A node whose port is unknown may be on such a port, unless the cluster is known to use another VLAN.
+        may_carry_cluster = self.cluster_vlan == DEFAULT_VLAN or self.cluster.is_vlan_guessed
+        return self.has_unplaced_nodes and may_carry_cluster
 
 
 def _filters_bridged_traffic(switch: Configuration) -> bool:
     """Return whether RouterOS passes the traffic within a VLAN through its IP firewall."""
-    return bool(switch.device.bridges) and any(
-        "use-ip-firewall=yes" in line.text for line in switch.ledger.lines
-    )
+    if not switch.device.bridges:
+        return False
+    return any("use-ip-firewall=yes" in line.text for line in switch.ledger.lines)
 
 
 def _has_address(device: Device, port: str) -> bool:
@@ -403,9 +438,9 @@ def _addresses(device: Device) -> list[str]:
 
 def monitors_mlag_peer(switch: Configuration) -> bool:
     """Return whether a switch may exchange keepalives with an MLAG peer outside their peer link."""
-    return is_multi_chassis(switch.device) and any(
-        _KEEPALIVE.search(line.text) for line in switch.ledger.lines
-    )
+    if not is_multi_chassis(switch.device):
+        return False
+    return any(_KEEPALIVE.search(line.text) for line in switch.ledger.lines)
 
 
 def is_multi_chassis(device: Device) -> bool:

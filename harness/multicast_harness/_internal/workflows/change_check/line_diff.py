@@ -80,6 +80,7 @@ class ConfigSetting:
     def key(self) -> Hashable:
         """Return the value that is compared to decide whether the setting has changed."""
         if self.port:
+            # The port replaces the first part of the context, which is the header of its interface block.
             return self.port, self.clause.context[1:], self.clause.text
         return self.clause, self.impact
 
@@ -124,22 +125,29 @@ def changed_settings(
     """
     before = list(_settings(old, old_outputs))
     after = list(_settings(new, new_outputs))
-    removed, kept_before = _subtract(before, after)
-    added, kept_after = _subtract(after, before)
-    is_switch = bool(old.platform.profile)
-    old_groups = _ordered_groups(kept_before, is_switch=is_switch)
-    new_groups = _ordered_groups(kept_after, is_switch=is_switch)
-    # A kept setting has moved if another setting had its position within its group.
-    moved = []
-    for group, settings in new_groups.items():
-        for old_setting, new_setting in zip(old_groups.get(group, ()), settings, strict=False):
-            if old_setting.key != new_setting.key:
-                moved.append(new_setting)
+    removed, common_before = _subtract(before, after)
+    added, common_after = _subtract(after, before)
+    moved = _moved_settings(common_before, common_after, is_switch=bool(old.platform.profile))
     return [
         *_changes("removed", removed, old),
         *_changes("added", added, new),
         *_changes("moved", moved, new),
     ]
+
+
+def _moved_settings(
+    before: Sequence[ConfigSetting], after: Sequence[ConfigSetting], *, is_switch: bool
+) -> list[ConfigSetting]:
+    """Compare two orders of the same settings, and return the settings that move within their group."""
+    old_groups = _ordered_groups(before, is_switch=is_switch)
+    new_groups = _ordered_groups(after, is_switch=is_switch)
+    moved = []
+    for group, new_settings in new_groups.items():
+        old_settings = old_groups.get(group, ())
+        for old_setting, new_setting in zip(old_settings, new_settings, strict=False):
+            if old_setting.key != new_setting.key:
+                moved.append(new_setting)
+    return moved
 
 
 def ignored_lines(configuration: Configuration, other: Configuration) -> Iterator[Line]:
@@ -162,8 +170,12 @@ def _is_ignored(ledger: LineCoverage, line: Line) -> bool:
 def _changes(
     kind: str, settings: Sequence[ConfigSetting], configuration: Configuration
 ) -> Iterator[SettingChange]:
-    texts = redacted_lines(configuration.ledger) if settings else {}
-    return (SettingChange(kind, setting, quote(texts[setting.line.number])) for setting in settings)
+    """Yield a change of one kind for each setting, with the redacted text of its line."""
+    if not settings:
+        return
+    texts = redacted_lines(configuration.ledger)
+    for setting in settings:
+        yield SettingChange(kind, setting, quote(texts[setting.line.number]))
 
 
 def _settings(configuration: Configuration, outputs: Collection[int]) -> Iterator[ConfigSetting]:
@@ -176,8 +188,10 @@ def _settings(configuration: Configuration, outputs: Collection[int]) -> Iterato
             continue
         clauses = ledger.clauses(line)
         is_used = status is LineStatus.USED
-        if is_switch and not clauses and (is_used or ledger.is_continuation(line)):
-            continue  # the line only opens a block or continues another line, whose clauses are compared
+        if is_switch and not clauses:
+            only_opens_block = is_used
+            if only_opens_block or ledger.is_continuation(line):
+                continue  # The clauses of the block's lines or of the continued line are compared instead.
 
         subjects = ledger.subjects(line)
         line_setting = partial(

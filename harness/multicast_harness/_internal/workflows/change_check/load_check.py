@@ -53,35 +53,44 @@ def check_loading(result: CheckResult, before: Site, after: Site, load: Loader) 
     """Load each changed rule set, and add the findings to the result of the comparison."""
     findings: list[_Finding] = []
     for old, new in pair_files(before.files, after.files):
-        if new is not None and (old is None or old.digest != new.digest):
+        if new is None:
+            continue
+        if old is None or old.digest != new.digest:
             findings += _file_findings(old, new, after, load)
+    return _with_findings(result, findings)
+
+
+def _with_findings(result: CheckResult, findings: Sequence[_Finding]) -> CheckResult:
+    """Add the findings of the real tools to a result. They replace any other remark about the same line."""
     rejections = [finding for finding in findings if isinstance(finding, Rejection)]
     unverified = [finding for finding in findings if isinstance(finding, Unverified)]
     assumptions = [finding for finding in findings if isinstance(finding, Assumption)]
-    # The message of the real tool replaces any other remark about the same line.
-    places = {(item.file, item.line) for item in unverified if item.line}
+
+    reported_lines = {(item.file, item.line) for item in unverified if item.line}
     for rejection in rejections:
-        places.update((line.file, line.line) for line in rejection.responsible)
-    others = [item for item in result.unverified if (item.file, item.line) not in places]
+        reported_lines.update((culprit.file, culprit.line) for culprit in rejection.responsible)
+    still_unverified = [item for item in result.unverified if (item.file, item.line) not in reported_lines]
     return replace(
         result,
         rejections=(*result.rejections, *rejections),
-        unverified=(*unverified, *others),
+        unverified=(*unverified, *still_unverified),
         assumptions=(*assumptions, *result.assumptions),
     )
 
 
 def _file_findings(old: InputFile | None, new: InputFile, site: Site, load: Loader) -> Iterator[_Finding]:
+    """Load each rule set in the file ``new`` that differs from those in ``old``, and yield the findings."""
     running = rule_files(old) if old is not None else []
     for planned in rule_files(new):
         if any(file.lines == planned.lines for file in running):
             continue
         try:
-            if errors := load(planned):
-                earlier = [file for file in running if file.tool == planned.tool]
-                yield from _Errors(source=new, planned=planned, running=earlier, load=load).classify(
-                    errors, _interfaces(site)
-                )
+            errors = load(planned)
+            if not errors:
+                continue
+            of_same_tool = [file for file in running if file.tool == planned.tool]
+            classifier = _ErrorClassifier(source=new, planned=planned, running=of_same_tool, load=load)
+            yield from classifier.classify(errors, _interfaces(site))
         except HostError as error:
             reason = f"the rules were not loaded with {planned.tool}, which may reject them: {error}"
             yield AssumptionCode.RULES_NOT_LOADED.assumption(file=str(new.path), reason=reason)
@@ -100,7 +109,7 @@ def _interfaces(site: Site) -> set[str]:
     return names
 
 
-class _Errors:
+class _ErrorClassifier:
     """Evaluates the errors of a planned rule set against those of the running rule sets."""
 
     def __init__(
@@ -133,7 +142,8 @@ class _Errors:
         tool = self._planned.tool
         message = quote(self._without_free_text(error))
         # The output of a command was in a kernel, even if this version of the tool cannot read it back.
-        if is_known and (error.requirement or self._source.member.command):
+        depends_on_host = error.requirement or self._source.member.command
+        if is_known and depends_on_host:
             reason = f"not loaded with {tool}, which fails here on the running rules too: {message}"
             return replace(place, reason=reason).out_of_scope(AssumptionCode.RULES_NOT_LOADED)
         if is_known:
@@ -155,6 +165,7 @@ class _Errors:
         return message
 
     def _locate(self, error: LoadError) -> Unverified:
+        """Return a finding without a reason at the line of an error. Its ``change`` marks an added line."""
         file = str(self._source.path)
         if not error.line:
             return Unverified(file=file, reason="")

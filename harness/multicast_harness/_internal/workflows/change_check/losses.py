@@ -53,21 +53,26 @@ class IntendedLoss:
     @classmethod
     def parse(cls, option: str) -> IntendedLoss:
         """Parse ``PORT``, ``DEVICE:PORT``, ``DEVICE:`` or ``vlan:LIST``. Raises ArgumentError."""
-        match = _VLANS.fullmatch(option)
-        numbers = listed_vlans(match["list"]) if match else None
-        if not option.strip(": ") or (match and not numbers):
-            message = f'"{option}" is not a port or a VLAN list; write PORT, DEVICE:PORT or vlan:10,20-29'
-            raise ArgumentError("accept_loss", message)
-        return cls(option=option, vlans=frozenset(numbers or ()))
+        if match := _VLANS.fullmatch(option):
+            numbers = listed_vlans(match["list"])
+            if numbers:
+                return cls(option=option, vlans=frozenset(numbers))
+        elif option.strip(": "):
+            return cls(option=option)
+        message = f'"{option}" is not a port or a VLAN list; write PORT, DEVICE:PORT or vlan:10,20-29'
+        raise ArgumentError("accept_loss", message)
 
     def is_relevant(self, loss: ConnectivityLoss) -> bool:
         """Return whether this value names the port, the device or one of the VLANs of a loss."""
         if self.vlans:
             return not self.vlans.isdisjoint(loss.vlans)
         device, colon, port = self.option.partition(":")
-        if not colon or device.lower() != loss.device.lower():
+        names_device = bool(colon) and device.lower() == loss.device.lower()
+        if not names_device:
             port = self.option  # the name of a breakout port may contain a colon
-        return not port or bool(match_port_name(port, [loss.port]))
+        if not port:
+            return True  # ``DEVICE:`` stands for all ports of the device.
+        return bool(match_port_name(port, [loss.port]))
 
 
 def is_intended(loss: ConnectivityLoss, intended: Sequence[IntendedLoss]) -> bool:

@@ -98,8 +98,8 @@ class NeedChange:
         return {
             "name": self.latest.name,
             "title": self.latest.title,
-            "before": self.before and self.before.health.value,
-            "after": self.after and self.after.health.value,
+            "before": self.before.health.value if self.before else None,
+            "after": self.after.health.value if self.after else None,
             "reason": self.after.reason if self.after else "",
             "is_worse": self.is_worse,
             "is_outage": self.after is not None and self.after.is_outage,
@@ -135,17 +135,23 @@ class NeedsCheck:
         self.old, self.new = versions.states[:2]
         self.before, self.after = Assessment(self.old), Assessment(self.new)
         self._old_config, self._new_config = self.old.config, self.new.config
+        self._validate_ignored_needs()
+
+    def _validate_ignored_needs(self) -> None:
+        """Raise ArgumentError if the user excludes a need that neither version has."""
         need_names = {need.name for need in (*list_needs(self.old), *list_needs(self.new))}
-        if unknown := sorted(self.old.setting.ignored - need_names):
-            raise ArgumentError(
-                "ignore_needs", f'"{unknown[0]}" is not a need; use one of: {", ".join(sorted(need_names))}'
-            )
+        for name in sorted(self.old.setting.ignored):
+            if name not in need_names:
+                choices = ", ".join(sorted(need_names))
+                raise ArgumentError("ignore_needs", f'"{name}" is not a need; use one of: {choices}')
 
     @cached_property
     def comparison(self) -> NeedsComparison:
         """The needs before and after the change."""
         before, after = self.before.needs, self.after.needs
-        changes = (NeedChange(before=before.get(name), after=after.get(name)) for name in {**after, **before})
+        removed_names = [name for name in before if name not in after]
+        names = [*after, *removed_names]
+        changes = [NeedChange(before=before.get(name), after=after.get(name)) for name in names]
         return NeedsComparison(
             changes=tuple(changes),
             fenced=self.after.membership.fenced,
@@ -167,9 +173,11 @@ class NeedsCheck:
 
     def uncertain_needs(self, findings: Iterable[object]) -> Iterator[Unverified]:
         """Yield the needs that may have become worse, unless the responsible line is among the findings."""
-        places = {(finding.file, finding.line) for finding in findings if isinstance(finding, Unverified)}
+        unverified = [finding for finding in findings if isinstance(finding, Unverified)]
+        reported_lines = {(finding.file, finding.line) for finding in unverified}
         for change in self.comparison.changes:
-            if not change.is_worse or change.is_certain or change.latest.place in places:
+            may_be_worse = change.is_worse and not change.is_certain
+            if not may_be_worse or change.latest.place in reported_lines:
                 continue
             reason = str(change)
             if change.latest.health is not Health.UNKNOWN:
@@ -179,7 +187,8 @@ class NeedsCheck:
     def tracking_assumptions(self) -> Iterator[Assumption]:
         """Yield an assumption for each UDP port that starts to depend on connection tracking."""
         hosts_by_port: dict[int, list[str]] = {}
-        for host, port in sorted(self.after.tracked_ports - self.before.tracked_ports):
+        newly_tracked = self.after.tracked_ports - self.before.tracked_ports
+        for host, port in sorted(newly_tracked):
             hosts_by_port.setdefault(port, []).append(host)
         for port, hosts in hosts_by_port.items():
             reason = (
@@ -193,7 +202,8 @@ class NeedsCheck:
         if not self.comparison.keeps_quorum:
             return
         old, new = self._old_config, self._new_config
-        if leaving := [node for node in cluster_nodes(old) if node not in cluster_nodes(new)]:
+        leaving = [node for node in cluster_nodes(old) if node not in cluster_nodes(new)]
+        if leaving:
             reason = f"the node list no longer contains {join_names(leaving)}; stop corosync there first"
             yield Unverified(file=self.source, reason=reason)
         if rejection := reload_rejection(old, new):
@@ -220,12 +230,13 @@ def check_needs(old: Site, new: Site, fencing: str | None, options: NeedOptions)
     try:
         versions = resolve_versions((old, new), fencing, options.flows, options.ignored)
     except NoClusterError as error:
-        given = {
+        # Without a cluster, an option about its needs would be ignored silently.
+        need_options = {
             "flows": options.flows,
             "ignore_needs": options.ignored,
             "require_healthy": options.require_healthy,
         }
-        for parameter, value in given.items():
+        for parameter, value in need_options.items():
             if value:
                 message = f"the needs of the cluster are unknown, because {error}"
                 raise ArgumentError(parameter, message) from error
@@ -235,8 +246,6 @@ def check_needs(old: Site, new: Site, fencing: str | None, options: NeedOptions)
 
 def cluster_file_name(old: Site, new: Site) -> str:
     """Return the name of the new cluster configuration, or else that of the old one."""
-    return next(
-        configuration.ledger.source
-        for configuration in (*new.devices, *old.devices)
-        if configuration.device.cluster
-    )
+    configurations = (*new.devices, *old.devices)
+    with_cluster = [configuration for configuration in configurations if configuration.device.cluster]
+    return with_cluster[0].ledger.source

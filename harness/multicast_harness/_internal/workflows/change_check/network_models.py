@@ -52,12 +52,11 @@ class NetworkModel:
         simulation.
         """
         draft = self.draft
-        return (
-            tuple((switch.name, freeze(switch.settings), freeze(switch.bond)) for switch in draft.switches),
-            tuple(repr(replace(node, why="")) for node in draft.nodes),
-            tuple(replace(link, why="") for link in draft.links),
-            self.workload,
-        )
+        switches = [(switch.name, freeze(switch.settings), freeze(switch.bond)) for switch in draft.switches]
+        # ``why`` only cites the input. A node contains mappings, so only its text can be hashed.
+        nodes = [repr(replace(node, why="")) for node in draft.nodes]
+        links = [replace(link, why="") for link in draft.links]
+        return tuple(switches), tuple(nodes), tuple(links), self.workload
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -115,8 +114,10 @@ class SimulatedNetwork:
         if not queriers:
             return None
         for link in self.planned.draft.links:
-            is_guess = not link.why and self.sample.switches.issuperset(link.between)
-            if is_guess and not queriers.issuperset(link.between):
+            is_guess = not link.why
+            is_in_sample = self.sample.switches.issuperset(link.between)
+            joins_two_queriers = queriers.issuperset(link.between)
+            if is_guess and is_in_sample and not joins_two_queriers:
                 return link
         return None
 
@@ -142,7 +143,9 @@ def freeze(value: ScenarioValue | None) -> Hashable:
     """Return scenario settings in a form that can be hashed, without names and source lines."""
     if isinstance(value, Mapping):
         return frozenset((key, freeze(item)) for key, item in value.items() if key not in _NOT_SETTINGS)
-    return tuple(map(freeze, value)) if isinstance(value, tuple) else value
+    if isinstance(value, tuple):
+        return tuple(freeze(item) for item in value)
+    return value
 
 
 def as_mapping(value: ScenarioValue | None) -> Mapping[str, ScenarioValue]:

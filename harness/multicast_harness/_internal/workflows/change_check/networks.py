@@ -18,6 +18,7 @@ from multicast_harness._internal.ingest.draft.model import (
     Draft,
     DraftNode,
     DraftSwitch,
+    ScenarioValue,
 )
 from multicast_harness._internal.ingest.draft.port_usage import Interface, interfaces
 from multicast_harness._internal.site.names import to_scenario_name
@@ -121,7 +122,8 @@ class Networks:
         """The VLANs that a configuration change affects, grouped into sets of equivalent VLANs."""
         groups: dict[Hashable, VlanGroup] = {}
         for vlan in sorted(self._inventory.endpoints):
-            if self._inventory.only_vlan != vlan and not self._may_change:
+            is_selected = vlan == self._inventory.only_vlan
+            if not is_selected and not self._may_change:
                 continue
             sample = self._sample(vlan)
             if sample is None or not sample.is_changed:
@@ -129,7 +131,8 @@ class Networks:
             separate_vlan = vlan if vlan in self._separate_vlans else None
             key = (sample.shape, separate_vlan)
             if key in groups:
-                groups[key] = groups[key]._replace(vlans=(*groups[key].vlans, vlan))
+                group = groups[key]
+                groups[key] = VlanGroup(vlans=(*group.vlans, vlan), sample=group.sample)
             else:
                 groups[key] = VlanGroup(vlans=(vlan,), sample=sample)
         return list(groups.values())
@@ -179,6 +182,7 @@ class Networks:
     # --- slicing --------------------------------------------------------------------------------------------
 
     def _is_bridge(self, switch: DraftSwitch) -> bool:
+        """Return whether a drafted switch is the bridge of a host, rather than a switch or a placeholder."""
         return switch.name not in self._today.switches and switch.is_read
 
     def _bridges_in(self, draft: Draft) -> dict[str, DraftSwitch]:
@@ -218,14 +222,16 @@ class Networks:
         If the current network cannot carry the cluster's packets whole, the nodes are assumed to fragment the
         packets.
         """
-        if workload.packet != workload_of(self._today.cluster).packet:
+        has_new_packet_size = workload.packet != workload_of(self._today.cluster).packet
+        if has_new_packet_size:
             return workload.packet
         mtu = workload.packet
         for switch, name in connected_ports(self._inventory.cluster):
             interface = self._inventory.in_use.get(switch, {}).get(name)
             if interface is None:
                 continue
-            for port in interface.members or (interface.port,):
+            physical_ports = interface.members or (interface.port,)
+            for port in physical_ports:
                 mtu = min(mtu, interface.device.max_packet_size(port))
         return mtu
 
@@ -245,8 +251,13 @@ class Networks:
         for switch in draft.switches:
             taken.update(_ADDRESS.findall(repr(switch.settings)))  # such as the address of a querier
         free = _free_addresses(subnet, taken)
-        nodes = tuple(node if node.address else replace(node, address=next(free, "")) for node in draft.nodes)
-        return replace(draft, subnet=str(subnet), nodes=nodes)
+        nodes = []
+        for node in draft.nodes:
+            if node.address:
+                nodes.append(node)
+            else:
+                nodes.append(replace(node, address=next(free, "")))
+        return replace(draft, subnet=str(subnet), nodes=tuple(nodes))
 
     def _subnet_of(self, draft: Draft, vlan: int) -> IPv4Network:
         """Return the subnet of a switch's address in a VLAN, or else the subnet of the draft."""
@@ -296,22 +307,27 @@ class Networks:
 
         Without a cluster configuration, invented nodes are needed only if the VLAN has too few ports.
         """
-        cluster = self._inventory.cluster
         is_configured = self._today.cluster is not None
-        has_ports = len(self._inventory.endpoints.get(self.cluster_vlan, ())) > 1
-        hosts = []
-        for node in cluster.nodes:
-            is_invented = not (is_configured or node.why or node.is_read)
-            if is_invented and has_ports:
-                continue
-            bridge = node.on if node.on in self._old_bridges else ""
-            is_unique = is_configured or bool(node.firewall or node.bond or bridge)
-            uplinks = bridge_uplinks(cluster, bridge) if bridge else []
-            for switch, port in uplinks or node.ends:
-                hosts.append(
-                    AttachedHost(name=node.name, switch=switch, port=port, bridge=bridge, is_unique=is_unique)
-                )
+        host_ports = self._inventory.endpoints.get(self.cluster_vlan, ())
+        has_enough_ports = len(host_ports) > 1
+        hosts: list[AttachedHost] = []
+        for node in self._inventory.cluster.nodes:
+            is_in_input = is_configured or node.why or node.is_read
+            if is_in_input or not has_enough_ports:
+                hosts += self._attachments(node, is_configured=is_configured)
         return hosts
+
+    def _attachments(self, node: DraftNode, *, is_configured: bool) -> Iterator[AttachedHost]:
+        """Yield a node once for each switch port to which it is connected, directly or through its bridge."""
+        bridge = ""
+        ends: Sequence[tuple[str, str]] = node.ends
+        if node.on in self._old_bridges:
+            bridge = node.on
+            ends = bridge_uplinks(self._inventory.cluster, bridge) or node.ends
+        # Another host cannot represent a member of a real cluster, or a node that has settings of its own.
+        is_unique = is_configured or bool(node.firewall or node.bond or bridge)
+        for switch, port in ends:
+            yield AttachedHost(name=node.name, switch=switch, port=port, bridge=bridge, is_unique=is_unique)
 
     @cached_property
     def _node_ports(self) -> dict[tuple[str, str], AttachedHost]:
@@ -352,7 +368,8 @@ class Networks:
         inventory = self._inventory
         # If the guess is wrong, the nodes use this VLAN for unknown traffic, which may be multicast.
         may_use_multicast = inventory.is_vlan_guessed and not inventory.cluster_uses_multicast
-        if (hosts or may_use_multicast) and vlan == inventory.cluster_vlan:
+        is_cluster_vlan = vlan == inventory.cluster_vlan
+        if is_cluster_vlan and (hosts or may_use_multicast):
             uses_multicast = inventory.cluster_uses_multicast or may_use_multicast
             hosts += (replace(node, uses_multicast=uses_multicast) for node in self._nodes)
         names = {host.name for host in hosts}
@@ -380,13 +397,18 @@ class Networks:
 
             node = self._node_ports.get((switch, port))
             if node is not None and node.bridge:
+                # A bridge with several uplinks gets only one guest.
                 if node.bridge not in bridges_with_guest and self._may_have_guest(node.bridge, vlan):
                     bridges_with_guest.add(node.bridge)
                     yield self._register_guest(node, switch, port, vlan)
-            # An invented host cannot show whether the real one gets a bond when its port joins a LAG.
-            elif not self._is_taken_by_node(switch, old_interface, vlan) and not new_interface.port.lag:
-                name = self._register_stand_in(vlan, self._stand_in(switch, old_interface, vlan))
-                yield AttachedHost(name=name, switch=switch, port=port)
+                continue
+            if self._is_taken_by_node(switch, old_interface, vlan):
+                continue
+            if new_interface.port.lag:
+                continue  # An invented host cannot show whether the real one gets a bond for the new LAG.
+            stand_in = self._stand_in(switch, old_interface, vlan)
+            name = self._register_stand_in(vlan, stand_in)
+            yield AttachedHost(name=name, switch=switch, port=port)
 
     def _is_taken_by_node(self, switch: str, interface: Interface, vlan: int) -> bool:
         """Return whether a port's traffic in a VLAN is that of a cluster node, which needs no placeholder."""
@@ -409,8 +431,10 @@ class Networks:
         # Most trunks carry the default VLAN, so only an access port shows that this VLAN is in use.
         if vlan == DEFAULT_VLAN and all(port.is_trunk for _, port in self._inventory.endpoints[vlan]):
             return False
-        versions = (self._old_bridges, self._new_bridges)
-        return all(bridge in bridges and _passes(bridges[bridge], vlan) for bridges in versions)
+        for bridges in (self._old_bridges, self._new_bridges):
+            if bridge not in bridges or not _passes(bridges[bridge], vlan):
+                return False
+        return True
 
     @cached_property
     def _name_counts(self) -> Counter[str]:
@@ -423,18 +447,10 @@ class Networks:
         return counts
 
     def _stand_in(self, switch: str, interface: Interface, vlan: int) -> DraftNode:
-        """Return a placeholder host for a switch port.
-
-        The host is named after the first word of the port's description if possible, and otherwise after the
-        port.
-        """
+        """Return a placeholder host for a switch port. Both legs of an MLAG get the same host."""
         legs = self._inventory.legs(switch, interface.port)
         switch, interface = legs[0]
-        name, port = _first_word(interface), interface.port
-        # The legs of an MLAG share a description. Any further use makes the name ambiguous.
-        uses_by_legs = sum(_first_word(leg) == name for _, leg in legs)
-        if not name or self._name_counts[name.lower()] > uses_by_legs:
-            name = to_scenario_name(f"{switch}-{port.name}".replace(".", "-"))
+        name, port = self._stand_in_name(legs), interface.port
         is_tagged = interface.is_trunk and not self._grouping.is_untagged(switch, port.name, vlan)
         node = DraftNode(name=name, on=switch, port=port.name, vlan=vlan, tagged=is_tagged)
         if not port.members:
@@ -445,19 +461,36 @@ class Networks:
             ends *= 2  # A bond needs two ends, and naming the LAG twice stands for all of its members.
         return replace(node, bond={"mode": mode, "on": ends})
 
+    def _stand_in_name(self, legs: Sequence[tuple[str, Interface]]) -> str:
+        """Name a host after the first word of its port's description if it is unique, or after the port."""
+        switch, interface = legs[0]
+        word = _first_word(interface)
+        # The legs of an MLAG share a description. Any further use makes the name ambiguous.
+        legs_with_word = [leg for _, leg in legs if _first_word(leg) == word]
+        if word and self._name_counts[word.lower()] <= len(legs_with_word):
+            return word
+        return to_scenario_name(f"{switch}-{interface.port.name}".replace(".", "-"))
+
     def _register_stand_in(self, vlan: int, node: DraftNode) -> str:
         """Register a placeholder host in a VLAN, and return the host's name.
 
         If the host may exist in several VLANs, the VLAN ID is appended to its name.
         """
-        is_shared = not node.port or self._inventory.in_use[node.on][node.port].is_trunk
+        is_guest = not node.port
+        is_shared = is_guest or self._inventory.in_use[node.on][node.port].is_trunk
         name = f"{node.name}-vlan{vlan}" if is_shared else node.name
         self._stand_ins[vlan, name] = replace(node, name=name)
         return name
 
     def _hosts_of(self, vlan: int, sample: Sample) -> list[DraftNode]:
-        keys = dict.fromkeys((vlan, host.name) for host in sample.hosts)
-        return [self._stand_ins[key] for key in keys if key in self._stand_ins]
+        """Return the placeholders among the hosts of a VLAN's sample. The cluster's nodes are omitted."""
+        distinct_names = dict.fromkeys(host.name for host in sample.hosts)
+        stand_ins = []
+        for name in distinct_names:
+            stand_in = self._stand_ins.get((vlan, name))
+            if stand_in is not None:
+                stand_ins.append(stand_in)
+        return stand_ins
 
 
 def _restricted_to(draft: Draft, switches: set[str], nodes: Sequence[DraftNode]) -> Draft:
@@ -511,8 +544,16 @@ def _passes(bridge: DraftSwitch, vlan: int) -> bool:
         port = as_mapping(entry)
         if port.get("mode") != "trunk":
             continue
-        allowed = port.get("vlans", "all")
-        vlan_list = ",".join(map(str, allowed)) if isinstance(allowed, tuple) else str(allowed)
-        if vlan_list == "all" or vlan in (listed_vlans(vlan_list) or ()):
+        if _includes_vlan(port.get("vlans", "all"), vlan):
             return True
     return False
+
+
+def _includes_vlan(allowed: ScenarioValue, vlan: int) -> bool:
+    """Return whether the ``vlans`` setting of a trunk, which is "all" or lists IDs and ranges, has a VLAN."""
+    parts = allowed if isinstance(allowed, tuple) else (allowed,)
+    text = ",".join(str(part) for part in parts)
+    if text == "all":
+        return True
+    numbers = listed_vlans(text)
+    return numbers is not None and vlan in numbers

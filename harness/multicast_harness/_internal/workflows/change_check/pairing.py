@@ -14,6 +14,7 @@ from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.evidence import HostRules
 from multicast_harness._internal.ingest.file_parser import FileStatus, InputFile
+from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.workflows.change_check.line_diff import (
     SettingChange,
     Unverified,
@@ -52,12 +53,9 @@ class DevicePair:
         A port is identified by its factory name, and a LAG by its members.
         """
         old, new = self.old.device, self.new.device
-        by_factory_name = {port.default_name or name: name for name, port in old.ports.items()}
-        old_name_of = {}
-        for name, port in new.ports.items():
-            old_name_of[name] = by_factory_name.get(port.default_name or name, name)
-
-        for name in new.lags.keys() - old.lags.keys():
+        old_name_of = _old_port_names(old, new)
+        added_lags = new.lags.keys() - old.lags.keys()
+        for name in added_lags:
             earlier_lags = set()
             for member in new.lags[name].members:
                 old_port = old.ports.get(old_name_of.get(member, member))
@@ -67,6 +65,19 @@ class DevicePair:
             if len(earlier_lags) == 1 and earlier_lags.isdisjoint(new.lags):
                 old_name_of[name] = earlier_lags.pop()
         return {name: old_name for name, old_name in old_name_of.items() if name != old_name}
+
+
+def _old_port_names(old: Device, new: Device) -> dict[str, str]:
+    """Map the name of each port of a switch to the name that the port had before the change."""
+    old_name_by_factory_name = {}
+    for name, port in old.ports.items():
+        factory_name = port.default_name or name
+        old_name_by_factory_name[factory_name] = name
+    old_names = {}
+    for name, port in new.ports.items():
+        factory_name = port.default_name or name
+        old_names[name] = old_name_by_factory_name.get(factory_name, name)
+    return old_names
 
 
 @dataclass(slots=True, kw_only=True)
@@ -87,29 +98,41 @@ def pair_devices(old: Sequence[InputFile], new: Sequence[InputFile]) -> Pairing:
     """Match the devices in two sets of files."""
     pairing = Pairing()
     for before, after in pair_files(old, new):
-        if before is None and after is not None and after.is_switch and not after.problem:
-            pairing.new_switches += after.configurations
-            continue
-        is_same = _has_same_content(before, after)
-        problem = None if is_same else _file_problem(before, after)
-        if problem is not None:
-            pairing.findings.append(problem)
-        if before is None:
-            continue
-        if after is None or problem is not None:
-            # Without a usable new file, the old configuration stands for both versions.
-            removed_file = _removed_file(before, after)
-            for device in before.configurations:
-                pairing.devices.append(DevicePair(old=device, new=device, removed_file=removed_file))
-            continue
-        if after.problem:
-            pairing.findings.append(after.assumption)
-        if not is_same:
-            pairing.firewalls.append((before.evidence.rules, after.evidence.rules))
-        outputs = before.output_lines, after.output_lines
-        for old_device, new_device in zip(before.configurations, after.configurations, strict=True):
-            pairing.devices.append(DevicePair(old=old_device, new=new_device, outputs=outputs))
+        if before is not None:
+            _add_existing_file(pairing, before, after)
+        elif after is not None:
+            _add_new_file(pairing, after)
     return pairing
+
+
+def _add_new_file(pairing: Pairing, file: InputFile) -> None:
+    """Add the switches in a file that only NEW has, or else the reason why the file is not evaluated."""
+    if file.is_switch and not file.problem:
+        pairing.new_switches += file.configurations
+    elif problem := _file_problem(None, file):
+        pairing.findings.append(problem)
+
+
+def _add_existing_file(pairing: Pairing, before: InputFile, after: InputFile | None) -> None:
+    """Add the devices and the firewall of a file of OLD. ``after`` is its new version, if it has one."""
+    is_same = _has_same_content(before, after)
+    problem = None if is_same else _file_problem(before, after)
+    if problem is not None:
+        pairing.findings.append(problem)
+    if after is None or problem is not None:
+        # Without a usable new file, the old configuration stands for both versions.
+        removed_file = _removed_file(before, after)
+        for device in before.configurations:
+            pairing.devices.append(DevicePair(old=device, new=device, removed_file=removed_file))
+        return
+
+    if after.problem:  # The file is unchanged, so its problem is only an assumption.
+        pairing.findings.append(after.assumption)
+    if not is_same:
+        pairing.firewalls.append((before.evidence.rules, after.evidence.rules))
+    outputs = before.output_lines, after.output_lines
+    for old_device, new_device in zip(before.configurations, after.configurations, strict=True):
+        pairing.devices.append(DevicePair(old=old_device, new=new_device, outputs=outputs))
 
 
 def _has_same_content(old: InputFile | None, new: InputFile | None) -> bool:
@@ -173,7 +196,8 @@ def _why_incomparable(old: InputFile, new: InputFile) -> str:
         return "the file no longer describes the same devices"
     # If the new file has no neighbour table at all, the old table still applies.
     new_neighbours = _count_neighbours(new)
-    if new_neighbours and not new_neighbours >= _count_neighbours(old):
+    missing_neighbours = _count_neighbours(old) - new_neighbours
+    if new_neighbours and missing_neighbours:
         return "a neighbour has disappeared from the table, and its new position is unknown"
     return ""
 
@@ -191,8 +215,10 @@ def _count_neighbours(file: InputFile) -> Counter[str]:
 
 def _is_neighbour_table(file: InputFile) -> bool:
     """Return whether a file contains only a neighbour table, which applies before and after the change."""
-    has_settings = any(
-        configuration.platform.marks or configuration.device.routed or configuration.device.bridges
-        for configuration in file.configurations
-    )
-    return bool(file.evidence.neighbours) and not (file.evidence.rules or has_settings)
+    if not file.evidence.neighbours or file.evidence.rules:
+        return False
+    for configuration in file.configurations:
+        has_known_syntax = bool(configuration.platform.marks)
+        if has_known_syntax or configuration.device.routed or configuration.device.bridges:
+            return False
+    return True

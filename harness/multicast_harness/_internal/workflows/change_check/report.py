@@ -122,9 +122,12 @@ class ChangeReport:
     @property
     def unmatched_losses(self) -> list[str]:
         """The accepted ports and VLANs that lose no connectivity."""
-        return [
-            entry.option for entry in self.intended if not any(map(entry.is_relevant, self.result.losses))
-        ]
+        options = []
+        for entry in self.intended:
+            is_matched = any(entry.is_relevant(loss) for loss in self.result.losses)
+            if not is_matched:
+                options.append(entry.option)
+        return options
 
     @property
     def worse(self) -> list[Pair]:
@@ -208,7 +211,10 @@ class ChangeReport:
 
     @property
     def _undecided_needs(self) -> list[NeedChange]:
-        return [need for need in self.needs if self.requires_healthy and need.after and not need.is_certain]
+        """The needs that must be healthy because of ``--require-healthy``, but whose state is uncertain."""
+        if not self.requires_healthy:
+            return []
+        return [need for need in self.needs if need.after and not need.is_certain]
 
     def as_data(self) -> dict[str, object]:
         """Return the report as a JSON document."""
@@ -242,7 +248,8 @@ class ChangeReport:
             yield f"{section.title}:"
             yield from (f"  {line}" for line in section.lines)
             yield ""
-        if any(section.title != _NEEDS for section in self.sections) and self.unverified:
+        has_results = any(section.title != _NEEDS for section in self.sections)
+        if has_results and self.unverified:
             yield "The changes that were not evaluated could cause loss that these results do not show."
         yield from self.notes
         yield from assumption_lines(self.result.assumptions, show_all=show_all)
@@ -267,11 +274,10 @@ class ChangeReport:
             if comparison.fences_node and comparison.fencing is not None:
                 return f"FAILED: {comparison.fencing.node} would be fenced while the change is applied"
         if self.losses:
-            first, *more = self.losses
-            others = f" (and {len(more)} more)" if more else ""
-            option = f"--accept-loss {shlex.quote(first.selector)}"
-            return f"FAILED: {first.reason}{others}; if this is intended, accept it with {option}"
-        return self._unverified_verdict() or self._passed_verdict() + self.condition
+            return _loss_verdict(self.losses)
+        if verdict := self._unverified_verdict():
+            return verdict
+        return self._passed_verdict() + self.condition
 
     @property
     def condition(self) -> str:
@@ -299,12 +305,13 @@ class ChangeReport:
     @property
     def _restart_clause(self) -> str:
         """The clause that names the restarted switch, if every regression requires a restart."""
-        restarted = []  # A regression without a restart contributes an empty name.
+        regressions = []
         for comparison in self.result.comparisons:
             if not self._is_tolerated(comparison):
-                regressions = [difference for difference in comparison.differences if difference.worse]
-                restarted += [difference.planned.restarted for difference in regressions]
-        return f", after a restart of {restarted[0]}" if all(restarted) else ""
+                regressions += [difference for difference in comparison.differences if difference.worse]
+        if all(regression.planned.restarted for regression in regressions):
+            return f", after a restart of {regressions[0].planned.restarted}"
+        return ""
 
     def _unverified_verdict(self) -> str:
         if self.unverified:
@@ -320,8 +327,9 @@ class ChangeReport:
         return ""
 
     def _passed_verdict(self) -> str:
-        if remaining := [need for need in self.needs if need.is_faulty]:
-            return _remaining_fault(remaining[0])
+        for need in self.needs:
+            if need.is_faulty:
+                return _remaining_fault(need)
         if self.accepted_losses:
             return "PASSED: no host loses traffic, apart from the accepted losses"
         if self.result.comparisons or self.result.cluster is not None:
@@ -353,6 +361,13 @@ def assumption_lines(assumptions: Sequence[Assumption], *, show_all: bool) -> It
         if not show_all and len(lines) > MAX_SHOWN:
             lines[-1] += "; use --all to list them"
         yield from (f"  {line}" for line in lines)
+
+
+def _loss_verdict(losses: Sequence[ConnectivityLoss]) -> str:
+    first, *more = losses
+    others = f" (and {len(more)} more)" if more else ""
+    option = f"--accept-loss {shlex.quote(first.selector)}"
+    return f"FAILED: {first.reason}{others}; if this is intended, accept it with {option}"
 
 
 def _remaining_fault(need: NeedChange) -> str:
@@ -486,7 +501,8 @@ def _comparison_lines(comparison: NetworkComparison) -> Iterator[str]:
         yield f"after a restart of {harmless_restarts[0]}: no difference"
     elif harmless_restarts:
         yield f"after a restart of any of {len(harmless_restarts)} switches: no difference"
-    if not comparison.worse or any(result.gaps for result in comparison.transition):
+    is_interrupted = any(result.gaps for result in comparison.transition)
+    if is_interrupted or not comparison.worse:
         yield from format_transition(comparison.transition)
 
 

@@ -27,12 +27,15 @@ def why_inconclusive(
     """
     network = comparison.network
     # An existing loss in this network cannot mask the effect of changes that name only other VLANs.
-    other_vlans = {vlan_subject(vlan) for vlan in inventory.endpoints if vlan not in network.vlans}
-    is_elsewhere = not shares_queriers and all(_applies_only_to(change, other_vlans) for change in changes)
-    if comparison.is_blind and (network.is_cluster or not is_elsewhere):
+    other_vlans = [vlan for vlan in inventory.endpoints if vlan not in network.vlans]
+    other_subjects = {vlan_subject(vlan) for vlan in other_vlans}
+    changes_only_other_vlans = all(_applies_only_to(change, other_subjects) for change in changes)
+    may_be_affected = network.is_cluster or shares_queriers or not changes_only_other_vlans
+    if comparison.is_blind and may_be_affected:
         return "already loses multicast in the model before the change, which could mask a regression"
     endpoints = inventory.endpoints.get(network.vlans[0], ())
-    if network.loses_querier and any(port.is_trunk for _, port in endpoints):
+    has_trunk = any(port.is_trunk for _, port in endpoints)
+    if network.loses_querier and has_trunk:
         return "loses its last querier, and switches or bridges behind its trunks may depend on it"
     if guess := network.guessed_link:
         return (
@@ -49,9 +52,14 @@ def _applies_only_to(change: SettingChange, subjects: set[str]) -> bool:
 
 def has_real_workload(comparisons: Sequence[NetworkComparison], inventory: Inventory) -> bool:
     """Return whether the cluster's real traffic was simulated conclusively, before and after the change."""
-    cluster = next((comparison for comparison in comparisons if comparison.network.is_cluster), None)
-    if cluster is None or cluster.is_blind or cluster.needs_flooding or inventory.is_routed:
+    of_cluster = [comparison for comparison in comparisons if comparison.network.is_cluster]
+    if not of_cluster:
         return False
+    cluster = of_cluster[0]
+    if cluster.is_blind or cluster.needs_flooding:
+        return False  # an existing loss could mask a new one, or the result depends on an unknown switch
+    if inventory.is_routed:
+        return False  # traffic between subnets is not checked
     network = cluster.network
     if not network.evaluates_connectivity:
         return False  # a filter that disconnects the nodes would go unnoticed
@@ -67,9 +75,12 @@ def find_obstacles(
 
     ``cluster`` is the draft of the cluster after the change. ``is_unicast`` is true if it needs no multicast.
     """
-    with_multicast = [network for network in networks if not (network.is_cluster and is_unicast)]
+    with_multicast = networks
+    if is_unicast:
+        with_multicast = [network for network in networks if not network.is_cluster]
     obstacles: list[Assumption] = []
-    if with_multicast or not is_unicast:
+    is_multicast_used = bool(with_multicast) or not is_unicast
+    if is_multicast_used:
         for assumption in cluster.assumptions:
             is_about_host = assumption.file in host_files
             if is_about_host and assumption.kind is AssumptionKind.STAND_IN:

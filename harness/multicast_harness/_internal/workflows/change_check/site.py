@@ -164,7 +164,8 @@ def _port_with_filters(port: Port, source: Device) -> Port:
 def switch_pairs(devices: Iterable[DevicePair]) -> dict[str, DevicePair]:
     """Return the old and new configurations of each switch, keyed by the switch's old name."""
     switches = [pair for pair in devices if pair.old.platform.profile]
-    return dict(zip(named_switches(pair.old for pair in switches), switches, strict=True))
+    names = named_switches(pair.old for pair in switches)
+    return dict(zip(names, switches, strict=True))
 
 
 def current_site(devices: Sequence[DevicePair], old: Site, new: Sequence[InputFile]) -> Deployment:
@@ -210,9 +211,8 @@ def planned_site(
     identified = loaded.identify(hosts, new_cluster, evidence)
 
     # If the change removes or replaces the first link, both sites are drafted with the old first link.
-    first_links = {cluster.knet.links[0].number for cluster in (old_cluster, identified.cluster) if cluster}
     earlier_cluster = None
-    if len(first_links) > 1:
+    if _has_other_first_link(old_cluster, identified.cluster):
         earlier_cluster = loaded.identify(hosts, old_cluster, evidence).cluster
     return Deployment(
         switches=_without_moved_neighbours(switches, old, evidence),
@@ -223,6 +223,12 @@ def planned_site(
         measured=loaded.measured,
         earlier_cluster=earlier_cluster,
     )
+
+
+def _has_other_first_link(old: ClusterConfig | None, new: ClusterConfig | None) -> bool:
+    if old is None or new is None:
+        return False
+    return old.knet.links[0].number != new.knet.links[0].number
 
 
 def _indirect_outages(
@@ -312,9 +318,13 @@ def _without_moved_neighbours(
 
 def _trips_bpdu_guard(pair: DevicePair, port: str, neighbour: DevicePair) -> bool:
     """Whether a change enables BPDU guard on a link to a switch that runs a spanning tree."""
-    new_port = pair.new.device.ports.get(port)
-    port_and_lag = {port, new_port.lag if new_port else port}
-    if pair.old is pair.new or port_and_lag.isdisjoint(guarded_ports(pair.new) - guarded_ports(pair.old)):
+    if pair.old is pair.new:
+        return False
+    port_and_lag = {port}
+    if port in pair.new.device.ports:
+        port_and_lag.add(pair.new.device.ports[port].lag)
+    newly_guarded = guarded_ports(pair.new) - guarded_ports(pair.old)
+    if port_and_lag.isdisjoint(newly_guarded):
         return False
     return not silent_scopes(neighbour.new)
 

@@ -14,7 +14,7 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from itertools import groupby, permutations, product
 from pathlib import Path
-from typing import Literal
+from typing import Literal, NamedTuple
 
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.schedule import first_due
@@ -85,6 +85,13 @@ class Precaution(StrEnum):
     FAST_ANSWERS = "set the new querier's max response time to 1 s until all hosts have reported"
 
 
+class _Trial(NamedTuple):
+    """The settings that a change applies with one precaution, or without any."""
+
+    precaution: Precaution | Literal[""]
+    settings: Settings
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class TransitionResult:
     """The effect that applying a configuration change has on the receivers, with or without a precaution.
@@ -97,6 +104,7 @@ class TransitionResult:
     """
 
     first: Precaution | Literal[""]
+    """The precaution that is taken, or an empty string."""
     nodes: int
     gaps: tuple[Gap, ...]
     cut_off: tuple[str, ...] = ()
@@ -123,9 +131,9 @@ def forecast(variant: LoadedVariant, by: Batch | None = None) -> ForecastLoss | 
     return (by or Batch()).answer(first_loss, plan)
 
 
-def first_loss(found: Prediction) -> ForecastLoss | None:
+def first_loss(prediction: Prediction) -> ForecastLoss | None:
     """Return the earliest loss among the sender-receiver pairs that receive only part of their traffic."""
-    history = History(found.records, found.outcome.plan)
+    history = History(prediction.records, prediction.outcome.plan)
     stream = _observed_stream(history.plan)
     losses = []
     for sender in stream.senders:
@@ -157,15 +165,10 @@ def predict_transitions(
     if not changed or len(_observed_stream(today).receivers) < 2:
         return
     batch = by or Batch()
-    trials: list[tuple[Precaution | Literal[""], Settings]] = [("", changed)]
-    for candidate in precautions:
-        settings = _PRECAUTIONS[candidate](today, old, changed)
-        if settings != changed:  # Otherwise, the precaution does not apply to this change.
-            trials.append((candidate, settings))
+    trials = _trials(today, old, changed, precautions)
 
     def plan_of(number: int) -> Plan:
-        _, settings = trials[number]
-        return _with_change(today, settings)
+        return _with_change(today, trials[number].settings)
 
     with closing(batch.answers(measure_transition, plan_of, len(trials))) as results:
         for (precaution, settings), result in zip(trials, results, strict=True):
@@ -181,6 +184,19 @@ def predict_transitions(
                 return
 
 
+def _trials(
+    plan: Plan, old: Settings, changed: Settings, precautions: Collection[Precaution]
+) -> list[_Trial]:
+    """Return the change without a precaution, and then with each precaution that applies to it."""
+    trials = [_Trial(precaution="", settings=changed)]
+    for precaution in precautions:
+        apply_precaution = _PRECAUTIONS[precaution]
+        settings = apply_precaution(plan, old, changed)
+        if settings != changed:
+            trials.append(_Trial(precaution, settings))
+    return trials
+
+
 def _changed_settings(old: Settings, new: Settings) -> Settings:
     """Return the new settings of the switches that change, for the protocols that the old plan simulates."""
     changed = {}
@@ -194,10 +210,10 @@ def _changed_settings(old: Settings, new: Settings) -> Settings:
     return changed
 
 
-def measure_fencing(found: Prediction) -> NodeFencing | None:
+def measure_fencing(prediction: Prediction) -> NodeFencing | None:
     """Return the worst fencing outcome after a change, ignoring outages that began before it."""
-    plan = found.outcome.plan
-    history = History(found.records, plan)
+    plan = prediction.outcome.plan
+    history = History(prediction.records, plan)
     change_s = plan.duration_s - _OBSERVED_S
     outcomes = []
     for tool in plan.tools:
@@ -205,17 +221,24 @@ def measure_fencing(found: Prediction) -> NodeFencing | None:
             continue
         # An outage starts at the last delivered message, which may be one period before the change.
         earliest_s = change_s - tool.period_s - tool.uneven_s
-        nodes = assess_cluster(history, tool, since_s=change_s).nodes
-        outcomes += [node for node in nodes if node.from_s is None or node.from_s >= earliest_s]
+        for outcome in assess_cluster(history, tool, since_s=change_s).nodes:
+            began_earlier = outcome.from_s is not None and outcome.from_s < earliest_s
+            if not began_earlier:
+                outcomes.append(outcome)
     return max(outcomes, key=severity, default=None)
 
 
-def least_disruptive(found: Collection[TransitionResult]) -> TransitionResult | None:
-    """Return the transition result with the least packet loss, or None if ``found`` is empty.
+def least_disruptive(results: Collection[TransitionResult]) -> TransitionResult | None:
+    """Return the transition result with the least packet loss, or None if there are no results.
 
     If there is a tie, the earliest result is returned.
     """
-    return min(found, key=lambda way: (way.longest_s, way.heard_after_s or 0.0), default=None)
+
+    def disruption(result: TransitionResult) -> tuple[float, float]:
+        recovery_s = result.heard_after_s or 0.0
+        return result.longest_s, recovery_s
+
+    return min(results, key=disruption, default=None)
 
 
 def _in_version_3(plan: Plan, old: Settings, changed: Settings) -> Settings:
@@ -233,10 +256,14 @@ def _with_fast_response(plan: Plan, old: Settings, changed: Settings) -> Setting
 def _new_queriers(
     old: Settings, changed: Settings, adapt: Callable[[QuerierConfig], QuerierConfig]
 ) -> Settings:
+    """Return the changed settings, with ``adapt`` applied to each IGMP querier that the change enables."""
     adapted = dict(changed)
     for name, settings in changed.items():
         igmp = settings[Dialect.IGMP]
-        if igmp.querier is not None and old[name][Dialect.IGMP].querier is None:
+        if igmp.querier is None:
+            continue
+        was_querier = old[name][Dialect.IGMP].querier is not None
+        if not was_querier:
             querier = adapt(igmp.querier)
             # Where the snooping version is configurable, the command for the querier version sets it too.
             newest = max(igmp.newest_version, querier.version)
@@ -270,20 +297,26 @@ def _observed(variant: LoadedVariant) -> tuple[Plan, tuple[PlanCorosync, ...]]:
     that have a fencing policy are returned separately, because they take longer to simulate.
     """
     original = build(variant)
-    change_s = max((step.at_s for step in original.actions), default=0.0) + SETTLING_TIME_S
-    plan = build(_with_test_stream(variant, group=_test_group(original), duration_s=change_s + _OBSERVED_S))
+    last_step_s = max((step.at_s for step in original.actions), default=0.0)
+    duration_s = last_step_s + SETTLING_TIME_S + _OBSERVED_S
+    plan = build(_with_test_stream(variant, group=_test_group(original), duration_s=duration_s))
+    return _with_only_test_stream(plan), tuple(_clusters_at_risk(plan))
+
+
+def _with_only_test_stream(plan: Plan) -> Plan:
+    """Remove the scenario's own streams and tools from a plan, with the steps that refer to the streams."""
     # The streams that carry VXLAN traffic are part of the network, so they are kept.
     carrier_numbers = {vxlan.stream for vxlan in plan.vxlans}
     carriers = [stream for stream in plan.streams if stream.number in carrier_numbers]
-    observed = replace(
-        plan,
-        streams=(_sampled_stream(plan), *carriers),
-        tools=(),
-        actions=tuple(action for action in plan.actions if action.kind not in _STREAM_STEPS),
-    )
-    clusters = [tool for tool in plan.tools if isinstance(tool, PlanCorosync)]
-    at_risk = tuple(tool for tool in clusters if tool.fencing is not None and tool.transport.needs_multicast)
-    return observed, at_risk
+    actions = [action for action in plan.actions if action.kind not in _STREAM_STEPS]
+    return replace(plan, streams=(_sampled_stream(plan), *carriers), tools=(), actions=tuple(actions))
+
+
+def _clusters_at_risk(plan: Plan) -> Iterator[PlanCorosync]:
+    """Yield the clusters in which a loss of multicast can cause fencing."""
+    for tool in plan.tools:
+        if isinstance(tool, PlanCorosync) and tool.fencing is not None and tool.transport.needs_multicast:
+            yield tool
 
 
 def _with_test_stream(variant: LoadedVariant, *, group: str, duration_s: float) -> LoadedVariant:
@@ -307,7 +340,9 @@ def _with_test_stream(variant: LoadedVariant, *, group: str, duration_s: float) 
 def _sampled_stream(plan: Plan) -> PlanStream:
     """Return the test stream, limited to the hosts that exchange the scenario's own traffic, if any."""
     stream = _observed_stream(plan)
-    pairs = set(_pairs(plan)) or set(permutations(stream.senders, 2))
+    pairs = set(_pairs(plan))
+    if not pairs:
+        pairs = set(permutations(stream.senders, 2))
     sending = {sender for sender, _ in pairs}
     receiving = {receiver for _, receiver in pairs}
     senders = [host for host in stream.senders if host in sending]
@@ -320,7 +355,8 @@ def _sampled_stream(plan: Plan) -> PlanStream:
 def _test_group(plan: Plan) -> str:
     """Return the group of the test stream, which is an IPv6 group if the plan has only IPv6 multicast."""
     groups = [stream.group for stream in plan.streams if stream.cast is Cast.MULTICAST]
-    groups += (tool.group for tool in plan.tools if isinstance(tool, PlanCorosync) and tool.group is not None)
+    clusters = [tool for tool in plan.tools if isinstance(tool, PlanCorosync)]
+    groups += [cluster.group for cluster in clusters if cluster.group is not None]
     ip_versions = {group.version for group in groups}
     return "ff15::fffe" if ip_versions == {6} else "239.192.255.254"
 
@@ -353,23 +389,24 @@ def _final_settings(plan: Plan) -> Settings:
 
 
 def _with_change(plan: Plan, settings: Settings) -> Plan:
+    """Return a plan in which some switches get new settings at the start of the observation period."""
     at_s = plan.duration_s - _OBSERVED_S
-    steps = (
-        Action(
+    actions = list(plan.actions)
+    for name, behaviour in settings.items():
+        step = Action(
             at_s=at_s, kind=ActionKind.CONFIGURE, text="the change", line=0, target=name, behaviour=behaviour
         )
-        for name, behaviour in settings.items()
-    )
-    return replace(plan, actions=(*plan.actions, *steps))
+        actions.append(step)
+    return replace(plan, actions=tuple(actions))
 
 
-def measure_transition(found: Prediction) -> TransitionResult:
+def measure_transition(prediction: Prediction) -> TransitionResult:
     """Measure the multicast loss caused by applying a change.
 
     Each sender-receiver pair is classified by whether its traffic was delivered just before the change.
     """
-    plan = found.outcome.plan
-    history = History(found.records, plan)
+    plan = prediction.outcome.plan
+    history = History(prediction.records, plan)
     stream = _observed_stream(plan)
     change_s = plan.duration_s - _OBSERVED_S
     # These values are indexes of datagrams.

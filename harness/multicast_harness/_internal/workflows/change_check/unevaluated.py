@@ -36,20 +36,32 @@ def unevaluated_settings(inputs: Inputs, used: Sequence[Member]) -> Iterator[Mem
     for member in inputs.unparsed:
         if not is_compared_separately(member):
             yield member
-    for member in filter(is_ceph_file, inputs.members):
-        yield member.with_text(network_digest(read_text(member).split("\n")))
+    for member in inputs.members:
+        if is_ceph_file(member):
+            lines = read_text(member).split("\n")
+            yield member.with_text(network_digest(lines))
     yield from _include_lines(inputs)
 
     used_names = {member.name for member in used}
     hosts_with_state = {member.host for member in used if RUNNING_STATE.name in member.platforms}
     for member in (*inputs.members, *inputs.kernel_state):
         if is_sysctl(member):
-            lines = [line for line in _records(member) if _SYSCTL.match(line)]
-            if member.host in hosts_with_state:
-                lines = [line for line in lines if not _EVALUATED_SYSCTL.match(line)]
-            yield member.with_text("\n".join(lines))
+            yield _unevaluated_sysctls(member, has_running_state=member.host in hosts_with_state)
         elif member.name not in used_names and _SETTINGS_COMMAND.match(member.command):
             yield member.with_text("\n".join(_records(member)))
+
+
+def _unevaluated_sysctls(member: Member, *, has_running_state: bool) -> Member:
+    """Reduce a list of kernel settings to the network settings that the model does not evaluate.
+
+    The model evaluates a few of them, but only as part of a host's running state.
+    """
+    lines = []
+    for line in _records(member):
+        is_evaluated = has_running_state and _EVALUATED_SYSCTL.match(line)
+        if _SYSCTL.match(line) and not is_evaluated:
+            lines.append(line)
+    return member.with_text("\n".join(lines))
 
 
 def _include_lines(inputs: Inputs) -> Iterator[Member]:

@@ -42,8 +42,8 @@ def compare_on_unknown_switch(
         risk = f"multicast is lost after the change if the switch snoops; {_MISSING_INPUT}"
     elif snooped.fences_node and not comparison.fences_node:
         risk = f"a node is fenced during the change if the switch snoops; {_MISSING_INPUT}"
-    needs_flooding = bool(_failing_pairs(snooped) - _failing_pairs(comparison))
-    return replace(comparison, needs_flooding=needs_flooding, snooping_risk=risk)
+    lost_only_with_snooping = _failing_pairs(snooped) - _failing_pairs(comparison)
+    return replace(comparison, needs_flooding=bool(lost_only_with_snooping), snooping_risk=risk)
 
 
 def _failing_pairs(comparison: NetworkComparison) -> set[tuple[str, str]]:
@@ -58,9 +58,9 @@ def flooding_assumptions(
     """Yield an assumption if multicast arrives only as long as the unknown switch does not snoop."""
     if any(comparison.needs_flooding for comparison in comparisons):
         cluster_files = [file for file in files if file.device.cluster]
-        source = (cluster_files or files)[0].ledger.source
+        cited_file = cluster_files[0] if cluster_files else files[0]
         reason = (
             "the result relies on the switch not snooping, or on a querier whose queries the hosts answer; "
             f"{_MISSING_INPUT}"
         )
-        yield AssumptionCode.SNOOPING_STATE.assumption(file=source, reason=reason)
+        yield AssumptionCode.SNOOPING_STATE.assumption(file=cited_file.ledger.source, reason=reason)

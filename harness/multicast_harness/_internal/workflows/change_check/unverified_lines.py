@@ -33,7 +33,8 @@ def responsible_places(
         culprits += cluster.responsible
     places = {(culprit.file, culprit.line) for culprit in culprits}
     if rejections:
-        places.update((str(file.path), 0) for file in new_files if file.status is FileStatus.INVALID)
+        invalid_files = [file for file in new_files if file.status is FileStatus.INVALID]
+        places.update((str(file.path), 0) for file in invalid_files)
     return places
 
 

@@ -58,21 +58,34 @@ class Workload:
 
         A scenario file cannot express these details.
         """
-        source_port = message_port(self.port, is_udpu=self.transport == Transport.UDPU.value)
-        if self.transport == Transport.KNET.value:
-            source_port = self.port
         # A mesh consists of a multicast stream and a unicast stream.
         messages, token = plan.streams
-        messages = replace(messages, port=self.port, source_port=source_port)
-        token = replace(token, port=self.port, source_port=source_port)
         assert token.cast is Cast.UNICAST
         if not self.is_multicast:
+            # The messages become a second unicast stream.
             messages = replace(token, number=messages.number)
-        if self.transport == Transport.UDPU.value:
-            token = replace(token, source_port=self.port)
+
+        message_source_port, token_source_port = self._source_ports()
         members = tuple(host for host in messages.senders if host not in unicast_only)
-        messages = replace(messages, senders=members, receivers=members, size=self.packet - _HEADERS)
+        messages = replace(
+            messages,
+            port=self.port,
+            source_port=message_source_port,
+            senders=members,
+            receivers=members,
+            size=self.packet - _HEADERS,
+        )
+        token = replace(token, port=self.port, source_port=token_source_port)
         return replace(plan, streams=(messages, token))
+
+    def _source_ports(self) -> tuple[int, int]:
+        """Return the UDP source ports of the messages and of the token."""
+        if self.transport == Transport.KNET.value:
+            return self.port, self.port
+        if self.transport == Transport.UDPU.value:
+            return message_port(self.port, is_udpu=True), self.port
+        source_port = message_port(self.port, is_udpu=False)
+        return source_port, source_port
 
 
 IPV6_WORKLOAD = Workload(group=_GENERIC_IPV6_GROUP)
@@ -90,9 +103,9 @@ def workload_of(cluster: ClusterConfig | None) -> Workload:
     group = cluster.group or group_of(cluster.name)
     if cluster.broadcast or not isinstance(group, IPv4Address):
         return Workload(is_multicast=is_multicast)
-    # knet measures the path MTU, so it survives a smaller one.
-    net_mtu = cluster.net_mtu or _DEFAULT_NET_MTU
-    packet = _SMALL_PACKET if cluster.transport is Transport.KNET else net_mtu
+    packet = cluster.net_mtu or _DEFAULT_NET_MTU
+    if cluster.transport is Transport.KNET:
+        packet = _SMALL_PACKET  # Kronosnet measures the path MTU, so it survives a smaller one.
     return Workload(
         transport=cluster.transport.value,
         is_multicast=is_multicast,

@@ -40,26 +40,32 @@ class AddressComparison:
     def route_differences(self) -> Iterator[HostDifference]:
         """Yield the most serious difference between the old and the new routes, if there is any."""
         before, after = route_terms(self.old), route_terms(self.new)
-        removed, added = before - after, after - before
-        # A DHCP server may supply the default route, and a subnet that contains the gateway.
-        uses_dhcp = any(address == "dhcp" for _, address in self.new_addresses)
-        if before[DEFAULT] and not (after[DEFAULT] or uses_dhcp):
-            yield HostDifference(
-                Severity.LOSS,
-                interface="",
-                subject="routes",
-                reason=f"{self.site.host} loses its default route",
-            )
-        elif not uses_dhcp and (gateway := self._unreachable_gateway(removed, added)):
-            reason = f"the gateway {gateway} of {self.site.host} is not in any of its subnets"
+        if reason := self._describe_lost_route(before, after):
             yield HostDifference(Severity.LOSS, interface="", subject="routes", reason=reason)
-        elif removed:
+        elif reason := self._describe_risky_route(before, after):
+            yield HostDifference(Severity.UNVERIFIED, interface="", subject="routes", reason=reason)
+
+    def _describe_lost_route(self, before: Counter[str], after: Counter[str]) -> str:
+        """Describe a lost default route or an unreachable gateway, or return an empty string."""
+        uses_dhcp = any(address == "dhcp" for _, address in self.new_addresses)
+        if uses_dhcp:
+            return ""  # A DHCP server may supply the default route, and a subnet that contains the gateway.
+        if before[DEFAULT] and not after[DEFAULT]:
+            return f"{self.site.host} loses its default route"
+        if gateway := self._unreachable_gateway(removed=before - after, added=after - before):
+            return f"the gateway {gateway} of {self.site.host} is not in any of its subnets"
+        return ""
+
+    def _describe_risky_route(self, before: Counter[str], after: Counter[str]) -> str:
+        """Describe a removed route or a competing default route, or return an empty string."""
+        removed, added = before - after, after - before
+        if removed:
             terms = ", ".join(sorted(removed))
-            reason = f"a route is removed or changed ({terms}), so other subnets may be unreachable"
-            yield HostDifference(Severity.UNVERIFIED, interface="", subject="routes", reason=reason)
-        elif 0 < before[DEFAULT] < after[DEFAULT] and self._may_compete(before, added):
-            reason = f"{self.site.host} gets a second default route, which may replace the working one"
-            yield HostDifference(Severity.UNVERIFIED, interface="", subject="routes", reason=reason)
+            return f"a route is removed or changed ({terms}), so other subnets may be unreachable"
+        gains_further_default = before[DEFAULT] > 0 and added[DEFAULT] > 0
+        if gains_further_default and self._may_compete(before, added):
+            return f"{self.site.host} gets a second default route, which may replace the working one"
+        return ""
 
     def _may_compete(self, existing: Counter[str], added: Counter[str]) -> bool:
         """Return whether new routes are in the address family of old ones, and may be preferred."""
@@ -92,9 +98,11 @@ class AddressComparison:
         ``renamed`` holds the new names of the interfaces, and ``tracer`` describes the new version.
         """
         old_addresses = {address for _, address in self.old_addresses}
-        # The gateways in the routes belong to other devices too.
-        taken = {*self.site.taken, *route_terms(self.new)} - set(map(without_prefix, old_addresses))
-        prefixes = sorted(set(routed_prefixes(self.old)) - old_addresses)  # a YAML line can contain both
+        # The gateways in the routes belong to other devices too. An address that the host had is its own.
+        taken = {*self.site.taken, *route_terms(self.new)}
+        taken -= {without_prefix(address) for address in old_addresses}
+        # A YAML line can contain both a route and an address, which then looks like a routed prefix.
+        prefixes = sorted(set(routed_prefixes(self.old)) - old_addresses)
         unchanged = {(renamed.get(name, name), address) for name, address in self.old_addresses}
 
         for name, text in self.new_addresses:
@@ -134,13 +142,14 @@ def _overlaps(first: _InterfaceAddress, second: _InterfaceAddress | None) -> boo
     if second is None or not second.network.overlaps(first.network):
         return False
     # A single address, such as a loopback address, adds no route to the subnet.
-    return first.ip == second.ip or min(first.network.num_addresses, second.network.num_addresses) > 1
+    both_add_routes = first.network.num_addresses > 1 and second.network.num_addresses > 1
+    return both_add_routes or first.ip == second.ip
 
 
 def _ipv4_gateways(terms: Counter[str]) -> Iterator[str]:
     """Yield the IPv4 next hops among the terms of routes. IPv6 gateways are usually link-local."""
     for term in terms:
-        last_word = term.rpartition(" ")[2]
+        _, _, last_word = term.rpartition(" ")
         address = parse_interface_address(last_word)
         is_prefix = "/" in last_word
         if address is not None and address.version == 4 and not is_prefix:
@@ -149,8 +158,13 @@ def _ipv4_gateways(terms: Counter[str]) -> Iterator[str]:
 
 def _families(terms: Counter[str]) -> set[int]:
     """Return the IP versions of the addresses among the terms of routes."""
-    addresses = (parse_interface_address(term.rpartition(" ")[2]) for term in terms)
-    return {address.version for address in addresses if address is not None}
+    versions: set[int] = set()
+    for term in terms:
+        _, _, last_word = term.rpartition(" ")
+        address = parse_interface_address(last_word)
+        if address is not None:
+            versions.add(address.version)
+    return versions
 
 
 @lru_cache(maxsize=4096)

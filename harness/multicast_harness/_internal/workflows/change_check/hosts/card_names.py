@@ -46,13 +46,23 @@ def orphaned_cards(old: FrameTracer, new: FrameTracer) -> Iterator[str]:
 def lines_naming(configuration: Configuration, name: str) -> tuple[Line, ...]:
     """Return the lines that refer to an interface, or to a VLAN interface that is named after it."""
     reference = re.compile(rf"(?<![\w.-]){re.escape(name)}(?:\.\d+)?(?![\w.-])")
-    ledger = configuration.ledger
-    return tuple(line for line in ledger.lines if reference.search(line.text.partition("#")[0]))
+    lines = []
+    for line in configuration.ledger.lines:
+        without_comment, _, _ = line.text.partition("#")
+        if reference.search(without_comment):
+            lines.append(line)
+    return tuple(lines)
 
 
 def _cards_only_in(host: FrameTracer, other: FrameTracer) -> list[HostInterface]:
-    names = sorted(host.interfaces.keys() - other.interfaces.keys() - {"lo"})
-    return [host.interfaces[name] for name in names if not host.interfaces[name].kind]
+    """Return the network cards of a host that its other version lacks, sorted by name."""
+    cards = []
+    for name in sorted(host.interfaces):
+        interface = host.interfaces[name]
+        is_card = not interface.kind and name != "lo"
+        if is_card and name not in other.interfaces:
+            cards.append(interface)
+    return cards
 
 
 def _role(card: HostInterface, host: FrameTracer) -> Hashable:
@@ -62,4 +72,5 @@ def _role(card: HostInterface, host: FrameTracer) -> Hashable:
 
 
 def _scheme(card: HostInterface) -> str:
+    """Return the name of a card with 0 in place of each number, such as enp0s0 for enp3s1."""
     return re.sub(r"\d+", "0", card.name)

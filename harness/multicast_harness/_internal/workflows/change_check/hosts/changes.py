@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 
@@ -29,6 +29,7 @@ from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.workflows.change_check.blame import Blame, Culprit
 from multicast_harness._internal.workflows.change_check.cluster_check import ClusterComparison
 from multicast_harness._internal.workflows.change_check.host_ports import HostPorts
+from multicast_harness._internal.workflows.change_check.hosts.addressing import without_prefix
 from multicast_harness._internal.workflows.change_check.hosts.cluster_lines import unverified_cluster_lines
 from multicast_harness._internal.workflows.change_check.hosts.differences import (
     HostDifference,
@@ -191,10 +192,13 @@ def _taken_addresses(host: str, other_devices: Sequence[Device], inventory: Inve
     for device in other_devices:
         taken.update(str(address.ip) for _, address in ipv4_addresses(device))
         for interface in device.network.interfaces.values():
-            taken.update(address.partition("/")[0] for address in interface.addresses or ())
+            if interface.addresses:
+                taken.update(without_prefix(address) for address in interface.addresses)
     nodes = inventory.cluster.nodes
     own_node = match_device_name(host, [node.name for node in nodes])
-    taken.update(node.address for node in nodes if not node.has_made_up_address and node.name != own_node)
+    for node in nodes:
+        if node.name != own_node and not node.has_made_up_address:
+            taken.add(node.address)
     return taken
 
 
@@ -260,7 +264,8 @@ class _HostChange:
 
     def _may_remove_path(self, change: SettingChange, rule: Rule, changes: Sequence[SettingChange]) -> bool:
         """Return whether a changed line has an effect that can remove a path, according to its rule."""
-        if change.kind != "removed" or rule.effect is not Effect.SERVES:
+        removes_service = change.kind == "removed" and rule.effect is Effect.SERVES
+        if not removes_service:
             return rule.effect in _HARMFUL[change.kind]
         # A service that is added again on the same interfaces may only have a new name.
         for other in changes:
@@ -338,23 +343,17 @@ class _HostChange:
         """Yield the changed lines whose effect the resolved state does not show."""
         illegible = {*_illegible(self._pair.old.device), *_illegible(self._pair.new.device)}
         resolved_includes = self._resolved_includes()
-
-        def identity(change: SettingChange) -> tuple[object, ...]:
-            context = [comparison.renamed.get(name, name) for name in change.setting.clause.context]
-            return change.setting.clause.text, change.setting.impact, *context
-
-        removed = Counter(identity(change) for change in changes if change.kind == "removed")
-        added = Counter(identity(change) for change in changes if change.kind == "added")
+        only_renamed = _only_renamed(changes, comparison.renamed)
         moved_unused = [change for change in changes if change.kind == "moved" and not change.setting.is_used]
         for change in changes:
             setting = change.setting
-            is_added_again = removed[identity(change)] == added[identity(change)]
             if change.kind == "moved":
                 # The order of unmodelled lines, such as commands, matters only if several of them move.
                 is_harmless = setting.impact is not Impact.UNMODELLED or len(moved_unused) == 1
-            elif is_added_again or change.text in resolved_includes:
-                # The line differs only because its interface is renamed, or its includes become known.
+            elif _identity(change, comparison.renamed) in only_renamed:
                 is_harmless = True
+            elif change.text in resolved_includes:
+                is_harmless = True  # The state contains the included files.
             elif setting.impact is Impact.ON_CHANGE or self._rule(change) is not None:
                 # The state does not contain this setting, but an unused interface cannot lose traffic.
                 is_harmless = bool(setting.subjects) and comparison.in_use.isdisjoint(setting.subjects)
@@ -373,10 +372,28 @@ class _HostChange:
         return texts
 
 
+def _identity(change: SettingChange, renamed: Mapping[str, str]) -> Hashable:
+    """Return a key that a setting keeps if its interface is renamed. ``renamed`` holds the new names."""
+    clause = change.setting.clause
+    context = tuple(renamed.get(name, name) for name in clause.context)
+    return clause.text, change.setting.impact, context
+
+
+def _only_renamed(changes: Sequence[SettingChange], renamed: Mapping[str, str]) -> set[Hashable]:
+    """Return the keys of the settings that are added as often as they are removed, as after a renaming."""
+    surplus: Counter[Hashable] = Counter()
+    for change in changes:
+        if change.kind == "added":
+            surplus[_identity(change, renamed)] += 1
+        elif change.kind == "removed":
+            surplus[_identity(change, renamed)] -= 1
+    return {key for key, count in surplus.items() if count == 0}
+
+
 def _illegible(device: Device) -> Iterator[str]:
     """Yield the interfaces with an address or a VLAN list that is invalid or is a placeholder."""
     for name, interface in device.network.interfaces.items():
-        if "masked" in (interface.addresses or ()):
+        if interface.addresses and "masked" in interface.addresses:
             yield name
     vlan_lists = {name: str(bridge.settings.get("vlans", "")) for name, bridge in device.bridges.items()}
     for name, port in (device.ports | device.lags).items():

@@ -93,14 +93,30 @@ def unverified_cluster_lines(
     old_config = old.device.cluster
     has_covered_lines = len(remaining) < len(changes)
     new_config = old_config if has_covered_lines else new.device.cluster
-    if cluster is None and old_config and new_config and _raises_token(old_config, new_config, new):
-        remaining = [change for change in remaining if clause_key(change.setting.clause) not in _TOKEN_KEYS]
-        new_config = _with_token_of(old_config, new_config)
+    yield from _unverified_remainder(remaining, old_config, new_config, new, is_simulated=cluster is not None)
 
-    for change in remaining:
-        yield change.unverified(_NOT_EVALUATED if change.setting.is_used else "")
-    if not remaining and _effective_settings(old_config) != _effective_settings(new_config):
-        yield Unverified(file=new.ledger.source, reason=_NOT_EVALUATED)
+
+def _unverified_remainder(
+    changes: Sequence[SettingChange],
+    old: ClusterConfig | None,
+    new: ClusterConfig | None,
+    file: Configuration,
+    *,
+    is_simulated: bool,
+) -> Iterator[Unverified]:
+    """Report the lines that no stage covers, or the whole new ``file`` if no line explains a difference."""
+    # Without a simulation of corosync, a longer token timeout is still known to be safe.
+    if not is_simulated and old and new and _raises_token(old, new, file):
+        changes = [change for change in changes if clause_key(change.setting.clause) not in _TOKEN_KEYS]
+        new = _with_token_of(old, new)
+
+    for change in changes:
+        if change.setting.is_used:
+            yield change.unverified(_NOT_EVALUATED)
+        else:
+            yield change.unverified()
+    if not changes and _effective_settings(old) != _effective_settings(new):
+        yield Unverified(file=file.ledger.source, reason=_NOT_EVALUATED)
 
 
 def _evaluate_simulated_lines(
@@ -143,11 +159,19 @@ def _new_start_conditions(old: Configuration, new: Configuration) -> Iterator[Un
         if condition not in old_conditions:
             yield Unverified(
                 file=new.ledger.source,
-                line=next((line.number for line in new.ledger.lines if line.text.strip() == text), 0),
+                line=_line_number(new, text),
                 change="added",
                 text=quote(text),
                 reason=redact(f"corosync starts only if {condition}"),
             )
+
+
+def _line_number(file: Configuration, text: str) -> int:
+    """Return the number of the first line with a text, or 0 if there is none."""
+    for line in file.ledger.lines:
+        if line.text.strip() == text:
+            return line.number
+    return 0
 
 
 def _lines_of_new_links(
@@ -169,7 +193,8 @@ def _lines_of_new_links(
     added = []
     for change in changes:
         clause = change.setting.clause
-        if change.kind == "added" and (clause_key(clause) in address_keys or clause.context in sections):
+        describes_new_link = clause_key(clause) in address_keys or clause.context in sections
+        if change.kind == "added" and describes_new_link:
             added.append(change)
     return added
 
@@ -190,10 +215,11 @@ def _raises_token(old: ClusterConfig, new: ClusterConfig, file: Configuration) -
     A longer token timeout only delays failure detection. Return False if the file sets a consensus timeout,
     because that timeout would also have to increase.
     """
-    if new.times.consensus_s is not None:
+    if new.times.consensus_s is not None or not new.token_ms:
         return False
     default_ms = _DEFAULT_TOKEN_MS.get(file.platform.name, math.inf)
-    return (new.token_ms or 0) > (old.token_ms or default_ms)
+    old_token_ms = old.token_ms or default_ms
+    return new.token_ms > old_token_ms
 
 
 def _with_token_of(old: ClusterConfig, new: ClusterConfig) -> ClusterConfig:
@@ -204,4 +230,6 @@ def _with_token_of(old: ClusterConfig, new: ClusterConfig) -> ClusterConfig:
 
 def _effective_settings(cluster: ClusterConfig | None) -> ClusterConfig | None:
     """Return a cluster configuration without the parts that a harmless line can change."""
-    return cluster and replace(cluster, version=None, remarks=(), settings=())
+    if cluster is None:
+        return None
+    return replace(cluster, version=None, remarks=(), settings=())

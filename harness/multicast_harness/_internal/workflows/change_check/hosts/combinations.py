@@ -75,9 +75,11 @@ def _vlan_problems(network: HostNetwork[HostInterface], vlan: HostInterface) -> 
         )
     elif vlan.mtu:
         # An interface without an MTU can inherit the MTU of the devices below it or of its master.
-        related = (*network.stack(parent), network.interfaces.get(parent.master, parent))
+        master = network.interfaces.get(parent.master, parent)
+        related = (*network.stack(parent), master)
         inherited_mtu = max(link.mtu or STANDARD_MTU for link in related)
-        if vlan.mtu > (parent.mtu or inherited_mtu):
+        parent_mtu = parent.mtu or inherited_mtu
+        if vlan.mtu > parent_mtu:
             yield _Problem(
                 interface=vlan.name,
                 subject="VLAN MTU",
@@ -93,8 +95,11 @@ def _lower_interfaces(network: HostNetwork[HostInterface], interface: HostInterf
 
 
 def _is_below_itself(network: HostNetwork[HostInterface], top: HostInterface) -> bool:
-    if top.kind == "vlan" and any(lower.kind != "vlan" for lower in _lower_interfaces(network, top)):
-        return False  # The search from the parent finds any loop.
+    """Return whether the interfaces below an interface lead back to it."""
+    if top.kind == "vlan":
+        parent = network.interfaces.get(top.parent)
+        if parent is not None and parent.kind != "vlan":
+            return False  # The search from the parent finds any loop.
     seen: set[str] = set()
     pending = [top]
     while pending:
@@ -129,7 +134,7 @@ def _stacking_problems(device: Device, interface: HostInterface) -> Iterator[_Pr
 
 def _tunnel_problems(device: Device) -> Iterator[_Problem]:
     for name, tunnel in device.tunnels.items():
-        if (tunnel.vni or 0) > _MAX_VNI:
+        if tunnel.vni and tunnel.vni > _MAX_VNI:
             yield _Problem(
                 interface=name, subject="VNI", description=f"the VNI of {name} has more than 24 bits"
             )
@@ -139,9 +144,10 @@ def _tunnel_problems(device: Device) -> Iterator[_Problem]:
                 subject="group",
                 description=f"{name} has a multicast group but no underlying device",
             )
-        addresses = filter(None, (tunnel.local, tunnel.remote, tunnel.group))
-        ip_versions = {6 if ":" in address else 4 for address in addresses}
-        if len(ip_versions) > 1:
+        endpoints = [address for address in (tunnel.local, tunnel.remote, tunnel.group) if address]
+        has_ipv6 = any(":" in address for address in endpoints)
+        has_ipv4 = any(":" not in address for address in endpoints)
+        if has_ipv4 and has_ipv6:
             yield _Problem(
                 interface=name, subject="IP version", description=f"{name} has both IPv4 and IPv6 endpoints"
             )

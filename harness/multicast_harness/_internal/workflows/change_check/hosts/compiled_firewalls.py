@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.ingest.configs.linux.compiled_rules import (
@@ -59,25 +59,43 @@ def changed_rules(
     if not new.is_enabled:
         return
     yield from _changed_settings(old, new)
-    reported: set[tuple[Culprit, type]] = set()
+    reported = _ReportedLines()
     for ip_version in TOOLS:
         # Each listing is named after its kind of change, so that a finding shows which version it refers to.
         before = _listing(old, host=name, source="removed", version=ip_version)
         after = _listing(new, host=name, source="added", version=ip_version)
         if before.lines == after.lines:
             continue
-        # A line that was reported for IPv4 is reported again only if it causes a loss in IPv6 alone.
-        seen_in_ipv4 = {culprit for culprit, _ in reported}
+        reported.start_ip_version()
         for finding in firewall_findings([before], [after], nodes, is_simulated=is_simulated):
-            culprits = []
-            for culprit in _source_lines(finding, ip_version, old, new):
-                report_key = culprit, type(finding)
-                is_repeated = culprit in seen_in_ipv4 and not isinstance(finding, ConnectivityLoss)
-                if report_key not in reported and not is_repeated:
-                    reported.add(report_key)
-                    culprits.append(culprit)
+            source_lines = _source_lines(finding, ip_version, old, new)
+            culprits = reported.add_new(finding, source_lines)
             if culprits:
                 yield _relocated(finding, culprits)
+
+
+class _ReportedLines:
+    """Tracks the reported lines of the user's files, because one line compiles into several rules."""
+
+    def __init__(self) -> None:
+        self._finding_types: dict[Culprit, set[type]] = {}
+        self._in_earlier_ip_version: set[Culprit] = set()
+
+    def start_ip_version(self) -> None:
+        self._in_earlier_ip_version = set(self._finding_types)
+
+    def add_new(self, finding: Finding, lines: Iterable[Culprit]) -> list[Culprit]:
+        """Record and return those lines of a finding that have no finding of the same type yet."""
+        new_lines = []
+        for line in lines:
+            # A line that was reported for IPv4 is reported again only if it causes a loss in IPv6 alone.
+            if line in self._in_earlier_ip_version and not isinstance(finding, ConnectivityLoss):
+                continue
+            finding_types = self._finding_types.setdefault(line, set())
+            if type(finding) not in finding_types:
+                finding_types.add(type(finding))
+                new_lines.append(line)
+        return new_lines
 
 
 def _changed_settings(old: CompiledFirewall, new: CompiledFirewall) -> Iterator[Unverified]:

@@ -65,7 +65,8 @@ def _lost_uplink(
     name_to_match = "" if is_found_by_address else node.name
     new = uplink(planned.hosts, name_to_match, address, network.subnet)
     if new is not None:
-        return next(_outages(node, old, new, network.vlan), "")
+        reasons = _outages(node, old, new, network.vlan)
+        return next(reasons, "")
     if is_found_by_address:
         return f"no interface of {node.name} has its cluster address {address}"
     return ""
@@ -78,7 +79,11 @@ def _members(site: Deployment) -> dict[str, str]:
     members = {}
     for node in site.link_cluster.nodes:
         name = node_name((node.name, node.address))
-        members[name] = node.address if site.link is None else dict(node.links)[site.link.number]
+        if site.link is None:
+            members[name] = node.address
+        else:
+            address_by_link = dict(node.links)
+            members[name] = address_by_link[site.link.number]
     return members
 
 
@@ -87,14 +92,20 @@ def _outages(node: DraftNode, old: Uplink, new: Uplink, vlan: int | None) -> Ite
     if new.host is old.host:
         return
     before, after = HostPath(old), HostPath(new)
-    for name in sorted(_stopped(after) - _stopped(before)):
+    newly_stopped = _stopped(after) - _stopped(before)
+    for name in sorted(newly_stopped):
         yield f"{name} of {node.name} is no longer brought up"
     if _is_started(old) and not _is_started(new):
         yield f"{new.interface} of {node.name} is no longer brought up"
-    if old.bridge and new.bridge and before.uplinks(old.bridge) and not after.uplinks(new.bridge):
-        yield f"{new.bridge.name} of {node.name} no longer has a physical port"
-    if not old.address and vlan and _bridges_vlan(old, vlan) and not _bridges_vlan(new, vlan):
-        yield f"{node.name} no longer has an interface that reaches VLAN {vlan}"
+    if old.bridge and new.bridge:
+        loses_all_uplinks = before.uplinks(old.bridge) and not after.uplinks(new.bridge)
+        if loses_all_uplinks:
+            yield f"{new.bridge.name} of {node.name} no longer has a physical port"
+    # If the files do not show the node's address, only the VLAN shows which ports the node needs.
+    if vlan and not old.address:
+        loses_vlan = _bridges_vlan(old, vlan) and not _bridges_vlan(new, vlan)
+        if loses_vlan:
+            yield f"{node.name} no longer has an interface that reaches VLAN {vlan}"
 
 
 def _stopped(path: HostPath) -> set[str]:
@@ -105,28 +116,28 @@ def _stopped(path: HostPath) -> set[str]:
     return kept_down(path.way.host).intersection(path.layers)
 
 
-def _is_started(way: Uplink) -> bool:
+def _is_started(node_uplink: Uplink) -> bool:
     """Return whether a host's ``interfaces`` file automatically brings up the interface with the node's
     address.
     """
-    for line in way.host.ledger.lines:
+    for line in node_uplink.host.ledger.lines:
         match = _STARTS.match(line.text.strip())
-        if match and way.interface in match["names"].split():
+        if match and node_uplink.interface in match["names"].split():
             return True
     return False
 
 
-def _bridges_vlan(way: Uplink, vlan: int) -> bool:
+def _bridges_vlan(node_uplink: Uplink, vlan: int) -> bool:
     """Whether a bridge has an access port in a VLAN, and a trunk that allows that VLAN."""
-    if way.bridge is None:
+    if node_uplink.bridge is None:
         return False
-    device = way.host.device
+    device = node_uplink.host.device
     has_access_port = has_trunk = False
-    for name in way.bridge.ports:
+    for name in node_uplink.bridge.ports:
         port = device.lags.get(name) or device.ports.get(name) or Port(name=name)
         if port.vlan == vlan:
             has_access_port = True
-        elif port.vlan is None and port.name != way.bridge.name:
+        elif port.vlan is None and port.name != node_uplink.bridge.name:
             # A trunk without a list, or with a list that cannot be parsed, is assumed to allow the VLAN.
             allowed = vlans(port.allowed) if port.allowed else None
             if not allowed or vlan in allowed:

@@ -67,7 +67,10 @@ class Surroundings:
     def carries(self, attachment: Attachment) -> bool:
         """Return whether the switch may accept the frames of an attachment."""
         vlans = self.carried_vlans.get(attachment.port)
-        return vlans is None or not attachment.tags or attachment.tags[0] in vlans
+        if vlans is None or not attachment.tags:
+            return True  # The port is unknown, or the frames are untagged.
+        outer_tag = attachment.tags[0]
+        return outer_tag in vlans
 
     def refers_to(self, interface: str) -> bool:
         """Return whether a firewall rule or an SDN file may name an interface, also by a wildcard."""

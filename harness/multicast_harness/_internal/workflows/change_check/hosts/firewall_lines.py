@@ -83,6 +83,7 @@ class _RulesetVersion:
             self.obstacle = str(error)
 
     def _obstacle(self) -> str:
+        """Return the reason why the listings cannot be parsed as one rule set, or an empty string."""
         seen: set[Hashable] = set()
         for rules in self._listings:
             if rules.tool not in IP_TOOLS:
@@ -154,32 +155,45 @@ def firewall_findings(
     ``nodes`` holds the addresses of the cluster's nodes, if all addresses are known. It is None if the input
     has no cluster, in which case any TCP service may be the purpose of the host.
     """
-    host = next((rules.host or PurePath(rules.source).name for rules in (*new, *old)), "")
-    before, after = _by_tool(old), _by_tool(new)
     if any(rules.tool == "ip6tables" for rules in (*old, *new)):
         is_simulated = False  # The simulation of the cluster's traffic covers only IPv4.
-    # If the rules of a tool disappear, another tool may have taken them over.
-    is_migrated = bool(before.keys() - after.keys())
-    losses: dict[str, list[Culprit]] = {}
-    for tool_key in before | after:
-        old_listings, new_listings = before.get(tool_key, []), after.get(tool_key, [])
-        if [rules.lines for rules in old_listings] == [rules.lines for rules in new_listings]:
-            continue
-        comparison = _RulesetComparison(_RulesetVersion(old_listings), _RulesetVersion(new_listings))
-        is_one_sided = not (old_listings and new_listings)
-        obstacle = "the new input does not list the same rules" if is_migrated and is_one_sided else ""
-        for place, traffic in comparison.findings(obstacle, nodes, is_simulated=is_simulated):
-            if traffic is None:
-                yield place
-            elif traffic.exemption is not None:
-                yield _exempted(place, traffic.exemption.text)
-            elif traffic.is_ordinary:
-                losses.setdefault(traffic.example, []).append(_culprit(place))
-            else:
-                yield replace(place, reason=traffic.reason)
-    for example, culprits in losses.items():
+    culprits_by_example: dict[str, list[Culprit]] = {}
+    for place, traffic in _harmful_lines(old, new, nodes, is_simulated=is_simulated):
+        if traffic is None:
+            yield place
+        elif traffic.exemption is not None:
+            yield _exempted(place, traffic.exemption.text)
+        elif traffic.is_ordinary:
+            culprits_by_example.setdefault(traffic.example, []).append(_culprit(place))
+        else:
+            yield replace(place, reason=traffic.reason)
+
+    for example, culprits in culprits_by_example.items():
+        first_listing = new[0] if new else old[0]
+        host = first_listing.host or PurePath(first_listing.source).name
         reason = f"the firewall of {host} no longer accepts {example}"
         yield ConnectivityLoss(device=host, port="firewall", reason=reason, responsible=tuple(culprits))
+
+
+def _harmful_lines(
+    old: Sequence[HostRules], new: Sequence[HostRules], nodes: Sequence[str] | None, *, is_simulated: bool
+) -> Iterator[tuple[Unverified, DroppedTraffic | None]]:
+    """Compare the rules of each tool. Yield each line that may be harmful, with its traffic if known."""
+    before, after = _by_tool(old), _by_tool(new)
+    # If the rules of a tool disappear, another tool may have taken them over.
+    is_migrated = any(tool_key not in after for tool_key in before)
+    for tool_key in before | after:
+        old_listings, new_listings = before.get(tool_key, []), after.get(tool_key, [])
+        old_lines = [rules.lines for rules in old_listings]
+        new_lines = [rules.lines for rules in new_listings]
+        if old_lines == new_lines:
+            continue
+        obstacle = ""
+        is_one_sided = not old_listings or not new_listings
+        if is_migrated and is_one_sided:
+            obstacle = "the new input does not list the same rules"
+        comparison = _RulesetComparison(_RulesetVersion(old_listings), _RulesetVersion(new_listings))
+        yield from comparison.findings(obstacle, nodes, is_simulated=is_simulated)
 
 
 def _culprit(place: Unverified) -> Culprit:
@@ -222,10 +236,7 @@ class _RulesetComparison:
         self, obstacle: str, nodes: Sequence[str] | None, *, is_simulated: bool
     ) -> Iterator[tuple[Unverified, DroppedTraffic | None]]:
         """Yield each line that may be harmful, with the traffic that it affects if that is known."""
-        obstacle = obstacle or self._old.obstacle or self._new.obstacle
-        tables = (*self._old.parsed.tables.values(), *self._new.parsed.tables.values())
-        if not any(tables):
-            obstacle = obstacle or "the file contains no chains, so other files may use these definitions"
+        obstacle = obstacle or self._obstacle()
         if not obstacle:
             try:
                 difference = self._compare(_exemptions(nodes, is_simulated=is_simulated))
@@ -234,8 +245,19 @@ class _RulesetComparison:
             else:
                 yield from self._explain(difference)
                 return
+        # Without a comparison, any changed line may be harmful.
         for change in self._changes:
             yield self._place(change, obstacle), None
+
+    def _obstacle(self) -> str:
+        """Return the reason why the two versions cannot be compared, or an empty string."""
+        for version in (self._old, self._new):
+            if version.obstacle:
+                return version.obstacle
+        has_chains = any(self._old.parsed.tables.values()) or any(self._new.parsed.tables.values())
+        if not has_chains:
+            return "the file contains no chains, so other files may use these definitions"
+        return ""
 
     def _compare(self, exemptions: Sequence[FirewallRule]) -> TableDifference:
         removed = {change.number for change in self._changes if change.kind == "removed"}
@@ -287,9 +309,11 @@ class _RulesetComparison:
 
         Such a line is a declaration, such as the element of a set, or a command that deletes rules.
         """
-        declarations = [
-            change for change in self._changes if change.number not in self._version(change).rules
-        ]
+        declarations = []
+        for change in self._changes:
+            is_rule = change.number in self._version(change).rules
+            if not is_rule:
+                declarations.append(change)
         return declarations or self._changes
 
     def _has_unknown_effect(self, change: _RuleChange) -> bool:

@@ -54,19 +54,27 @@ def _compare_folders(
     new_firewall = compile_firewalld(new_folder.files, new_zones)
     yield from changed_problems(old_firewall.problems, new_firewall.problems)
 
-    if added_zones := _added_interfaces(old_folder.configuration(old.hosts), new_zones):
+    added_zones = _added_interfaces(old_folder.configuration(old.hosts), new_zones)
+    if added_zones:
         # An added interface had no traffic to lose, so it is compared within its new zone.
-        old_firewall = compile_firewalld(old_folder.files, (old_zones or {}) | added_zones)
-    host = new_folder.owner(known_nodes(new.hosts, new.cluster)) or new_folder.host or "the host"
+        zones = dict(old_zones or {})
+        zones.update(added_zones)
+        old_firewall = compile_firewalld(old_folder.files, zones)
+    node = new_folder.owner(known_nodes(new.hosts, new.cluster))
+    host = node or new_folder.host or "the host"
     yield from changed_rules(host, old_firewall, new_firewall, nodes, is_simulated=False)
     yield firewalld_guess(new_folder.files, new_zones)
 
 
 def is_compared_zone(change: SettingChange, pair: DevicePair, new: Site) -> bool:
     """Return whether a changed line selects a zone whose rules ``firewalld_findings`` compares."""
-    host = pair.old if change.kind == "removed" else pair.new
-    if change.setting.note != UNKNOWN_ZONE or host.device.zones.keys().isdisjoint(change.setting.subjects):
+    if change.setting.note != UNKNOWN_ZONE:
         return False
+    host = pair.old if change.kind == "removed" else pair.new
+    has_zone = any(interface in host.device.zones for interface in change.setting.subjects)
+    if not has_zone:
+        return False
+    # The rules are compared only if the input has the host's copy of /etc/firewalld.
     return any(folder.configuration(new.hosts) is pair.new for folder in new.firewalld)
 
 

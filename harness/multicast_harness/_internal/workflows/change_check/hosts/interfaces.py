@@ -8,7 +8,7 @@ from itertools import product
 
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.site.attachments import FrameTracer
-from multicast_harness._internal.site.devices import Bridge, Device, State
+from multicast_harness._internal.site.devices import Bridge, Device, Port, State
 from multicast_harness._internal.site.port_trees import FORWARD_DELAY_S, MAX_AGE_S
 
 _ENABLES_IPV6 = re.compile(
@@ -36,10 +36,9 @@ def interface_settings(device: Device) -> dict[str, dict[str, object]]:
     for port in (*device.ports.values(), *device.lags.values()):
         port_settings = settings.setdefault(port.name, {})
         port_settings.update(port.settings)
-        port_settings["mode"] = port.bundling or None
-        if port.name in device.lags and not port.bundling:
-            port_settings["mode"] = "default"
-        if port.bundling == "lacp" or (port.bundling and device.platform == "networkmanager"):
+        port_settings["mode"] = _bond_mode(port, device)
+        is_networkmanager_bond = bool(port.bundling) and device.platform == "networkmanager"
+        if port.bundling == "lacp" or is_networkmanager_bond:
             port_settings.setdefault("miimon", 100)  # the default of the kernel or of NetworkManager
     for name, routed in device.routed.items():
         settings[name].update(routed.settings, vrf=routed.vrf or None)
@@ -50,6 +49,13 @@ def interface_settings(device: Device) -> dict[str, dict[str, object]]:
         for port_name, options in bridge.port_options.items():
             settings.setdefault(port_name, {}).update(options)
     return settings
+
+
+def _bond_mode(port: Port, device: Device) -> str | None:
+    """Return the mode of a bond, which is "default" if the files specify none, or None for another port."""
+    if port.bundling:
+        return port.bundling
+    return "default" if port.name in device.lags else None
 
 
 def _bridge_settings(bridge: Bridge, platform: str) -> dict[str, object]:
@@ -120,7 +126,7 @@ def _configured_by(host: Configuration, pattern: re.Pattern[str]) -> set[str]:
 
 
 def _not_started(settings: Mapping[str, Mapping[str, object]]) -> set[str]:
-    return {name for name, own in settings.items() if own.get("autostart") is False}
+    return {name for name, options in settings.items() if options.get("autostart") is False}
 
 
 def usable_addresses(configuration: Configuration, tracer: FrameTracer) -> list[tuple[str, str]]:
@@ -144,14 +150,15 @@ def _unmodelled_addresses(configuration: Configuration) -> Iterator[tuple[str, s
     """Yield the automatic IPv6 addresses and the virtual addresses of ifupdown2, which the model lacks."""
     section = ""
     for line in configuration.ledger.lines:
-        if line.text.startswith("["):
+        if line.text.startswith("["):  # In a keyfile or a networkd file, the section is part of the pattern.
             section = line.text
         names = configuration.ledger.subjects(line)
         words = line.text.partition("#")[0].split()
         if _ENABLES_IPV6.match(section + line.text):
             yield from product(names, ["dhcp6"])
-        elif words[:1] == ["address-virtual"]:
-            yield from product(names, words[2:])  # The addresses follow a MAC address.
+        elif words and words[0] == "address-virtual":
+            addresses = words[2:]  # The addresses follow a MAC address.
+            yield from product(names, addresses)
 
 
 def started_interfaces(configuration: Configuration, tracer: FrameTracer) -> set[str]:
@@ -177,8 +184,8 @@ def is_bare(tracer: FrameTracer, name: str) -> bool:
 def guest_interfaces(tracer: FrameTracer) -> Iterator[str]:
     """Yield the bridges, and the VLAN interfaces and bonds that may exist for the macvlans of guests."""
     for name, interface in tracer.interfaces.items():
-        is_for_guests = interface.kind == "bridge" or (
-            interface.kind in {"vlan", "bond"} and is_bare(tracer, name)
-        )
-        if is_for_guests and name not in tracer.down:
+        if name in tracer.down:
+            continue
+        may_carry_macvlans = interface.kind in {"vlan", "bond"} and is_bare(tracer, name)
+        if interface.kind == "bridge" or may_carry_macvlans:
             yield name

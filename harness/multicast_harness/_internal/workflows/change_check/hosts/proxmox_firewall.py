@@ -52,6 +52,8 @@ from multicast_harness._internal.workflows.change_check.hosts.proxmox_inputs imp
 from multicast_harness._internal.workflows.change_check.losses import ConnectivityLoss
 
 _CLUSTER, _HOST = "cluster.fw", "host.fw"
+_MISSING = ""
+"""The key of a file that the input lacks."""
 _TCP = 6
 _NODE_PORTS = {22: "SSH", 8006: "the Proxmox VE API"}
 _CLIENT_PORT = 49152
@@ -60,13 +62,13 @@ _CLIENT_PORT = 49152
 class _Subject(NamedTuple):
     """The keys of the files from which the firewall of a node, guest or VNet results. A key may be empty."""
 
-    own: str
+    own_file: str
     cluster: str
     scope: Scope = Scope.HOST
 
     @property
     def files(self) -> tuple[str, str]:
-        return self.own, self.cluster
+        return self.own_file, self.cluster
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,20 +86,20 @@ class _Flow:
 
 
 class _Firewall(CompiledFirewall):
-    """One version of the firewall of a node, guest or VNet. ``own`` is None if it has no files."""
+    """One version of the firewall of a node, guest or VNet. ``own_file`` is None if it has no files."""
 
     def __init__(
-        self, cluster: FirewallFile | None, own: FirewallFile | None, *, is_on_by_default: bool
+        self, cluster: FirewallFile | None, own_file: FirewallFile | None, *, is_on_by_default: bool
     ) -> None:
         super().__init__()
         self.lines = {}
-        for file in (own, cluster):
+        for file in (own_file, cluster):
             if file is not None:
                 self.lines.update(dict.fromkeys(file.lines))
-        self.is_enabled = own is not None and is_enabled(cluster, own, by_default=is_on_by_default)
-        if own is not None and self.is_enabled:
-            self.rules = {version: compile_firewall(cluster, own, version) for version in TOOLS}
-            self.settings = uncompiled_settings(cluster, own)
+        self.is_enabled = own_file is not None and is_enabled(cluster, own_file, by_default=is_on_by_default)
+        if own_file is not None and self.is_enabled:
+            self.rules = {version: compile_firewall(cluster, own_file, version) for version in TOOLS}
+            self.settings = uncompiled_settings(cluster, own_file)
 
     @cached_property
     def _rulesets(self) -> dict[int, tuple[Ruleset, dict[str, CompiledRule]]]:
@@ -137,18 +139,27 @@ class _FirewallVersion:
         self.files = proxmox_files(site)
         self.parse, self.firewall = cache(self._parse), cache(self._firewall)
 
-    def _parse(self, key: str, scope: Scope, cluster: str = "") -> FirewallFile | None:
+    def own_file(self, subject: _Subject) -> FirewallFile | None:
+        return self.parse(subject.own_file, subject.scope, subject.cluster)
+
+    def cluster_file(self, subject: _Subject) -> FirewallFile | None:
+        return self.parse(subject.cluster, Scope.CLUSTER, _MISSING)
+
+    def _parse(self, key: str, scope: Scope, cluster: str) -> FirewallFile | None:
+        """Parse a file, or return None if the input lacks it. ``cluster`` is the key of its cluster.fw."""
         if key not in self.files:
             return None
         member = self.files[key].member
-        return parse_firewall_file(member.name, member.lines(), scope, self.parse(cluster, Scope.CLUSTER, ""))
+        cluster_file = self.parse(cluster, Scope.CLUSTER, _MISSING)
+        return parse_firewall_file(member.name, member.lines(), scope, cluster_file)
 
     def _firewall(self, subject: _Subject, *, is_on_by_default: bool = True) -> _Firewall:
-        cluster = self.parse(subject.cluster, Scope.CLUSTER, "")
-        own = self.parse(subject.own, subject.scope, subject.cluster)
-        if own is None and cluster is not None and subject.scope is Scope.HOST:
-            own = FirewallFile(Scope.HOST)
-        return _Firewall(cluster, own, is_on_by_default=is_on_by_default)
+        """Compile a firewall. A node without a host.fw still has the rules of cluster.fw."""
+        cluster = self.cluster_file(subject)
+        own_file = self.own_file(subject)
+        if own_file is None and cluster is not None and subject.scope is Scope.HOST:
+            own_file = FirewallFile(Scope.HOST)
+        return _Firewall(cluster, own_file, is_on_by_default=is_on_by_default)
 
 
 def proxmox_firewall_findings(old: Site, new: Site) -> list[Finding]:
@@ -173,23 +184,22 @@ class _FirewallComparison:
         # An unreadable file has no digest.
         return not digest or digest != digest_of(old.member)
 
-    @property
-    def _sides(self) -> tuple[_FirewallVersion, _FirewallVersion]:
-        return self._before, self._after
-
     def _keys(self, kind: str) -> list[str]:
         return [key for key, file in self._files.items() if file.kind == kind]
 
     def _node_subjects(self, node: str) -> Iterator[_Subject]:
         """Yield the firewalls that a node may have. A file that belongs to no known node applies to all."""
-        # An empty key stands for a file that the input lacks.
-        shared_host_files = self._owned_by("", _HOST)
-        host_files = self._owned_by(node, _HOST) or shared_host_files or [""]
+        host_files = self._owned_by(node, _HOST)
+        if not host_files:
+            host_files = self._owned_by(node="", kind=_HOST) or [_MISSING]
         own_cluster_files = self._owned_by(node, _CLUSTER)
         for host_file in host_files:
-            cluster_files = own_cluster_files or nearest_files(self._files, _CLUSTER, host_file) or [""]
+            cluster_files = own_cluster_files or self._nearest_cluster_files(host_file)
             for cluster_file in cluster_files:
-                yield _Subject(own=host_file, cluster=cluster_file)
+                yield _Subject(own_file=host_file, cluster=cluster_file)
+
+    def _nearest_cluster_files(self, key: str) -> list[str]:
+        return nearest_files(self._files, _CLUSTER, key) or [_MISSING]
 
     def _owned_by(self, node: str, kind: str) -> list[str]:
         return [key for key in self._keys(kind) if self._files[key].node == node]
@@ -229,7 +239,8 @@ class _FirewallComparison:
         has_all_links = False
         if cluster is not None:
             addresses = sorted({str(packet.source) for packet in flows.values()})
-            has_all_links = len(addresses) == sum(len(member.addresses) for member in cluster.nodes)
+            listed_count = sum(len(member.addresses) for member in cluster.nodes)
+            has_all_links = len(addresses) == listed_count
         has_interfaces = all(packet.interface for packet in flows.values())
 
         for subject, node in self._first_nodes([*traced, *owners]).items():
@@ -255,30 +266,31 @@ class _FirewallComparison:
         for key in self._keys(kind=""):  # The files of guests and VNets have no standard name.
             is_vnet = posixpath.dirname(f"/{key}").endswith("/sdn/firewall")
             scope = Scope.VNET if is_vnet else Scope.GUEST
-            for cluster_file in nearest_files(self._files, _CLUSTER, key) or [""]:
-                subject = _Subject(own=key, cluster=cluster_file, scope=scope)
+            for cluster_file in self._nearest_cluster_files(key):
+                subject = _Subject(own_file=key, cluster=cluster_file, scope=scope)
                 if not self._changed.isdisjoint(subject.files):
                     yield from self._compare_guest(subject)
 
     def _compare_guest(self, subject: _Subject) -> Iterator[Finding]:
         # A file with an arbitrary name may be a fragment, whose firewall is turned on elsewhere.
-        files = [side.parse(subject.own, subject.scope, subject.cluster) for side in self._sides]
+        files = (self._before.own_file(subject), self._after.own_file(subject))
         has_enable_option = any("enable" in file.options for file in files if file is not None)
         is_fragment = self._is_guessed(subject) and not has_enable_option
         old = self._before.firewall(subject, is_on_by_default=is_fragment)
         new = self._after.firewall(subject, is_on_by_default=is_fragment)
         yield from self._file_findings(subject)
-        yield from changed_rules(PurePath(subject.own).stem, old, new, nodes=None, is_simulated=False)
+        yield from changed_rules(PurePath(subject.own_file).stem, old, new, nodes=None, is_simulated=False)
 
     def _is_guessed(self, subject: _Subject) -> bool:
-        return subject.scope is Scope.GUEST and not PurePath(subject.own).stem.isdecimal()
+        """Return whether a file is taken for that of a guest, although its name is not a guest's number."""
+        return subject.scope is Scope.GUEST and not PurePath(subject.own_file).stem.isdecimal()
 
     def _file_findings(self, subject: _Subject) -> Iterator[Finding]:
         """Yield the invalid lines of a firewall's files, and the guesses about these files."""
-        old_file, new_file = (side.parse(subject.own, subject.scope, subject.cluster) for side in self._sides)
-        old_shared, new_shared = (side.parse(subject.cluster, Scope.CLUSTER, "") for side in self._sides)
+        old_file, new_file = self._before.own_file(subject), self._after.own_file(subject)
+        old_shared, new_shared = self._before.cluster_file(subject), self._after.cluster_file(subject)
         # The nftables firewall has another parser, which may accept other lines than pve-firewall.
-        uses_nftables = any(file.option("nftables") == "1" for file in (old_file, new_file) if file)
+        uses_nftables = _selects_nftables(old_file) or _selects_nftables(new_file)
         is_certain = not (uses_nftables or self._is_guessed(subject))
         yield from changed_problems(_problems(old_file), _problems(new_file), is_certain=is_certain)
         yield from changed_problems(
@@ -306,6 +318,10 @@ class _FirewallComparison:
         return ""
 
 
+def _selects_nftables(file: FirewallFile | None) -> bool:
+    return file is not None and file.option("nftables") == "1"
+
+
 def _problems(file: FirewallFile | None) -> Sequence[Problem]:
     return () if file is None else file.problems
 
@@ -327,7 +343,8 @@ def _without_repeated_losses(findings: Sequence[Finding]) -> Iterator[Finding]:
     for finding in findings:
         if isinstance(finding, ConnectivityLoss):
             lines = {(culprit.file, culprit.line) for culprit in finding.responsible}
-            if finding.port and lines <= reported:
+            is_about_rules = bool(finding.port)  # The loss of a node that is cut off names no port.
+            if is_about_rules and lines.issubset(reported):
                 continue
             reported |= lines
         yield finding
@@ -402,7 +419,8 @@ def _blocked_flows(
     for flow, packet in flows.items():
         old_firewall, new_firewall = before[flow.node], after[flow.node]
         passes, new_rule = new_firewall.decide(flow.direction, packet)
-        is_unchanged = list(new_firewall.lines) == list(old_firewall.lines) and old_flows.get(flow) == packet
+        has_same_lines = list(new_firewall.lines) == list(old_firewall.lines)
+        is_unchanged = has_same_lines and old_flows.get(flow) == packet
         if passes or is_unchanged:
             continue
         old_rule = None
@@ -432,15 +450,19 @@ def _blocking_line(
 ) -> Culprit:
     """Return the line that blocks a packet, given the rules that decide on it before and after the change."""
     new_origins = new_rule.origins if new_rule else ()
-    # If the dropping rule already existed, the removal of the accepting rule is responsible.
-    if old_rule and new.first_missing(old_rule.origins) and not old.first_missing(new_origins):
-        return responsible_line(old_rule.origins, "removed", old, new)
+    if old_rule is not None:
+        is_old_rule_removed = new.first_missing(old_rule.origins) is not None
+        is_new_rule_added = old.first_missing(new_origins) is not None
+        # If the dropping rule already existed, the removal of the accepting rule is responsible.
+        if is_old_rule_removed and not is_new_rule_added:
+            return responsible_line(old_rule.origins, "removed", old, new)
     return responsible_line(new_origins, "added", old, new)
 
 
 def _may_either_end_send(
     flow: _Flow, flows: Mapping[_Flow, Packet], firewalls: Mapping[str, _Firewall]
 ) -> bool:
+    """Return whether the firewall at one end of a connection, or at both ends, may pass outgoing packets."""
     forward = _Flow(flow.sender, flow.receiver, flow.purpose)
     backward = _Flow(flow.receiver, flow.sender, flow.purpose)
     for outgoing in (forward, backward):

@@ -92,4 +92,7 @@ def changed_problems(
             continue
         finding = unverified_at(culprit_at(problem.source, "removed"), f"before the change: {problem}")
         # Removing a line that was skipped anyway changes nothing.
-        yield finding.out_of_scope() if is_certain and problem.is_skipped else finding
+        if is_certain and problem.is_skipped:
+            yield finding.out_of_scope()
+        else:
+            yield finding

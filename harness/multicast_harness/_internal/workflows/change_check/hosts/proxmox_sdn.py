@@ -35,27 +35,35 @@ _UNKNOWN = "this SDN setting is not evaluated"
 
 def sdn_findings(old: Site, new: Site) -> Iterator[Finding]:
     """Yield the losses and the unverified lines in zones.cfg and vnets.cfg."""
-    old_files, new_files = proxmox_files(old), proxmox_files(new)
-    before, after = _parse(old_files), _parse(new_files)
-    interfaces: list[HostInterface] = []
-    for host in old.hosts:
-        interfaces += host.device.network.interfaces.values()
-    interface_names = {interface.name for interface in interfaces}
-    host_vlans = {str(interface.vlan) for interface in interfaces if interface.addresses}
+    old_files = proxmox_files(old)
+    before, after = _parse(old_files), _parse(proxmox_files(new))
     used_zones = {section.value("zone") for section in _sections(before)}
     has_vnets = any(file.kind == _VNETS for file in old_files.values())
+    host_interfaces: list[HostInterface] = []
+    for host in old.hosts:
+        host_interfaces += host.device.network.interfaces.values()
+
     for key in before | after:
         old_file, new_file = before.get(key, SdnFile()), after.get(key, SdnFile())
         yield from changed_problems(old_file.problems, new_file.problems)
-        for name, section in (new_file.sections | old_file.sections).items():
-            if name not in old_file.sections:
-                yield from _new_section(section, host_vlans, interface_names)
-            elif name in new_file.sections:
-                yield from _compare(section, new_file.sections[name])
-            elif section.kind == "vnet" or name in used_zones:
-                yield _loss(section, culprit_at(section.title, "removed"))
-            elif not has_vnets:
-                yield unverified_at(culprit_at(section.title, "removed"), f"the input lacks {_VNETS}")
+        for name in new_file.sections | old_file.sections:
+            old_section, new_section = old_file.sections.get(name), new_file.sections.get(name)
+            if old_section is None:
+                yield from _new_section(new_file.sections[name], host_interfaces)
+            elif new_section is not None:
+                yield from _compare(old_section, new_section)
+            else:
+                has_guests = old_section.kind == "vnet" or name in used_zones
+                yield from _removed_section(old_section, has_guests=has_guests, has_vnets=has_vnets)
+
+
+def _removed_section(section: Section, *, has_guests: bool, has_vnets: bool) -> Iterator[Finding]:
+    """Yield the finding for a removed VNet or zone. Only vnets.cfg shows whether a zone is in use."""
+    culprit = culprit_at(section.title, "removed")
+    if has_guests:
+        yield _loss(section, culprit)
+    elif not has_vnets:
+        yield unverified_at(culprit, f"the input lacks {_VNETS}")
 
 
 def vnet_vlans(site: Site) -> set[tuple[str, int]]:
@@ -68,8 +76,9 @@ def vnet_vlans(site: Site) -> set[tuple[str, int]]:
         if zone is None:
             continue
         # In a QinQ zone, the zone has the outer tag.
-        outer_tags = vlans(zone.value("tag") or vnet.value("tag")) or ()
-        bridge_vlans.update((zone.value("bridge"), tag) for tag in outer_tags)
+        outer_tag = zone.value("tag") or vnet.value("tag")
+        for vlan in vlans(outer_tag) or ():
+            bridge_vlans.add((zone.value("bridge"), vlan))
     return bridge_vlans
 
 
@@ -81,33 +90,35 @@ def _sections(files: Mapping[str, SdnFile]) -> list[Section]:
 
 
 def _parse(files: Mapping[str, ProxmoxFile]) -> dict[str, SdnFile]:
+    """Parse zones.cfg and vnets.cfg, and validate each vnets.cfg against the nearest zones.cfg."""
     parsed = {}
     for key, file in files.items():
         if file.kind in {_ZONES, _VNETS}:
             parsed[key] = parse_sdn_file(file.member.name, file.member.lines(), has_vnets=file.kind == _VNETS)
     for key, contents in parsed.items():
         if files[key].kind == _VNETS:
-            zones = next((parsed[other].sections for other in nearest_files(files, _ZONES, key)), None)
+            zone_files = nearest_files(files, _ZONES, key)
+            zones = parsed[zone_files[0]].sections if zone_files else None
             contents.problems += rejected_vnets(contents.sections, zones)
     return parsed
 
 
-def _new_section(
-    section: Section, host_vlans: Collection[str], interface_names: Collection[str]
-) -> Iterator[Finding]:
+def _new_section(section: Section, host_interfaces: Collection[HostInterface]) -> Iterator[Finding]:
+    """Yield a finding if an added VNet or zone is not evaluated, or may collide with a node's interface."""
+    interface_names = {interface.name for interface in host_interfaces}
+    host_vlans = {str(interface.vlan) for interface in host_interfaces if interface.addresses}
+    title = culprit_at(section.title, "added")
     if section.kind == "evpn":
-        yield unverified_at(culprit_at(section.title, "added"), _UNKNOWN)
+        yield unverified_at(title, _UNKNOWN)
     elif section.kind == "vnet" and section.name in interface_names:
-        yield unverified_at(
-            culprit_at(section.title, "added"), "a node already has an interface of this name"
-        )
+        yield unverified_at(title, "a node already has an interface of this name")
     elif section.value("tag") in host_vlans:
         _, tag_line = section.properties["tag"]
-        culprit = culprit_at(tag_line, "added")
-        yield unverified_at(culprit, "the bridge may take this VLAN from a node")
+        yield unverified_at(culprit_at(tag_line, "added"), "the bridge may take this VLAN from a node")
 
 
 def _compare(old: Section, new: Section) -> Iterator[Finding]:
+    """Yield the findings for the changed properties of a VNet or zone."""
     if old.kind != new.kind:
         yield _loss(old, culprit_at(new.title, "added"))
     for key, (_, source) in (old.properties | new.properties).items():
@@ -133,6 +144,7 @@ def _loss(section: Section, culprit: Culprit) -> ConnectivityLoss:
 
 
 def _cuts_off_guests(key: str, old: str, new: str) -> bool:
+    """Return whether a changed property takes the network from some guests. A missing value is empty."""
     if key == "mtu":
         return bool(old and new) and int(new) < int(old)
     if key in _LISTS:
@@ -141,5 +153,6 @@ def _cuts_off_guests(key: str, old: str, new: str) -> bool:
             return False
         before = set(re.split(r"[,;\s]+", old))
         after = set(re.split(r"[,;\s]+", new))
-        return bool(before - after)
+        removed_entries = before - after
+        return bool(removed_entries)
     return key in _ATTACHMENT

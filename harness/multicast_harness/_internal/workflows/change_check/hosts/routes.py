@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import re
 from collections import Counter
+from collections.abc import Sequence
 
+from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
 from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.ingest.configs.read import Configuration
 
@@ -27,14 +29,14 @@ def route_terms(configuration: Configuration) -> Counter[str]:
     profiles_without_default = set()
     section = ""
     for line in configuration.ledger.lines:
-        text = line.text.partition(" #")[0]
+        text, _, _ = line.text.partition(" #")
         if text.startswith("["):
             section = text
         # In a keyfile, the section names the address family.
-        profile = (section, *configuration.ledger.subjects(line)[:1])
-        clause = next(iter(configuration.ledger.clauses(line)), None)
-        if clause is not None and clause.text.startswith(("Route.Gateway=", "Network.Gateway=")):
-            terms.update(_networkd_terms(clause.context[-1], clause.text))
+        first_interface = configuration.ledger.subjects(line)[:1]
+        profile = (section, *first_interface)
+        if networkd_terms := _networkd_terms(configuration.ledger.clauses(line)):
+            terms.update(networkd_terms)
         elif _NO_DEFAULT_ROUTE.match(text):
             profiles_without_default.add(profile)
         elif match := _KEYFILE_GATEWAY.match(text):
@@ -44,15 +46,20 @@ def route_terms(configuration: Configuration) -> Counter[str]:
             terms.update(_ROUTE_ADDRESS.findall(text))
             if _DEFAULT_ROUTE.search(text):
                 defaults_by_profile[profile] += 1
-    terms[DEFAULT] += sum(
-        count for profile, count in defaults_by_profile.items() if profile not in profiles_without_default
-    )
-    return +terms  # Unary plus removes the terms whose count is 0.
+
+    for profile, count in defaults_by_profile.items():
+        if profile not in profiles_without_default:
+            terms[DEFAULT] += count
+    return terms
 
 
-def _networkd_terms(destination: str, gateway_setting: str) -> list[str]:
-    """Return the terms for a gateway of systemd-networkd, which has the destination on another line."""
-    _, _, gateway = gateway_setting.partition("=")
+def _networkd_terms(clauses: Sequence[Clause]) -> list[str]:
+    """Return the terms for a line that sets a gateway of systemd-networkd, or nothing for any other line."""
+    if not clauses or not clauses[0].text.startswith(("Route.Gateway=", "Network.Gateway=")):
+        return []
+    clause = clauses[0]
+    _, _, gateway = clause.text.partition("=")
+    destination = clause.context[-1]  # The parser takes the destination from another line.
     if _DEFAULT_ROUTE.search(destination):
         return [f"{DEFAULT} via {gateway}", DEFAULT]
     return [f"{destination} via {gateway}"]

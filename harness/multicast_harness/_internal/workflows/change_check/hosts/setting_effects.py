@@ -30,12 +30,16 @@ _FAIL_BACK = ("primary", "primary_reselect")
 
 
 def _is_not_slower(old_ms: int | None, new_ms: int | None) -> bool:
-    return (new_ms or 0) <= max(old_ms or 0, BRIEF_DELAY_MS)
+    """Compare two delays whose default is 0. A brief delay is safe even if it is longer than before."""
+    old_ms, new_ms = old_ms or 0, new_ms or 0
+    return new_ms <= old_ms or new_ms <= BRIEF_DELAY_MS
 
 
 def _is_not_fewer(old: int | None, new: int | None) -> bool:
     """Compare two counts whose default is 1."""
-    return (1 if new is None else new) >= (1 if old is None else old)
+    old_count = 1 if old is None else old
+    new_count = 1 if new is None else new
+    return new_count >= old_count
 
 
 def _is_not_longer(old_s: float | None, new_s: float | None) -> bool:
@@ -91,6 +95,8 @@ def fail_back_members(bond: Port | None) -> set[str]:
         return set()
     if bond.bundling != "active-backup":
         return set(bond.members)
+    # An active-backup bond returns only to its primary member, unless it waits for the next failure.
     if bond.settings.get("primary_reselect") == "failure":
         return set()
-    return {str(bond.settings.get("primary"))}.intersection(bond.members)
+    primary = str(bond.settings.get("primary"))
+    return {primary} if primary in bond.members else set()

@@ -6,7 +6,7 @@ address and each guest reaches the network, and looks up all other settings in `
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 from itertools import pairwise
@@ -56,6 +56,7 @@ _MAX_MTU = 65535
 _MAX_USUAL_MTU = 10_000
 _DIVERTED = "is assumed to have no guests, because a new VLAN interface on its uplink takes these frames"
 _NOT_CARRIED = "is assumed to need no uplink, because its switch port does not carry these VLANs"
+_LARGER_SUBNET = "gets a larger subnet, which is assumed to contain no routed host"
 _MIN_WILDCARD_VLANS = 3000
 _OF_GUESTS = frozenset({"software", "snooping", "filters_vlans", "bridge_mtu"})
 """The settings that every bridge has. They cannot harm the guests of a bridge that is new."""
@@ -102,6 +103,7 @@ class HostComparison:
         yield from self._compare_fail_back()
         yield from self._addressing.conflicts(self.renamed, self._new_tracer)
         yield from self._find_loops()
+        yield from self._find_second_masters()
         yield from self._compare_names()
 
     def _compare_names(self) -> Iterator[HostDifference]:
@@ -133,28 +135,31 @@ class HostComparison:
     @cached_property
     def renamed(self) -> dict[str, str]:
         """The new name of each removed virtual interface that a new interface of the same kind replaces."""
-        added = [
-            new
-            for name, new in self._new_tracer.interfaces.items()
-            if name not in self._old_tracer.interfaces
-        ]
+        old_interfaces, new_interfaces = self._old_tracer.interfaces, self._new_tracer.interfaces
+        added = [name for name in new_interfaces if name not in old_interfaces]
         renamed: dict[str, str] = {}
-        for name, old in self._old_tracer.interfaces.items():
-            if name in self._new_tracer.interfaces or not old.kind:
+        for name, interface in old_interfaces.items():
+            is_virtual = bool(interface.kind)
+            if name in new_interfaces or not is_virtual:
                 continue
-            before = self._old_tracer.from_host(name)
-            for new in added:
-                if new.kind != old.kind:
-                    continue
-                after = self._new_tracer.from_host(new.name)
-                shares_uplink = bool(self._after_renaming(before) & after)
-                # A bridge without an uplink can be recognised only by its addresses.
-                is_same_isolated = not before and not after and old.addresses == new.addresses
-                if shares_uplink or is_same_isolated:
-                    renamed[name] = new.name
-                    added.remove(new)
+            for new_name in added:
+                if self._is_replacement(name, new_name):
+                    renamed[name] = new_name
+                    added.remove(new_name)
                     break
         return renamed
+
+    def _is_replacement(self, old_name: str, new_name: str) -> bool:
+        """Return whether an added interface has the kind of a removed one, and shares an uplink with it."""
+        old, new = self._old_tracer.interfaces[old_name], self._new_tracer.interfaces[new_name]
+        if old.kind != new.kind:
+            return False
+        before = self._after_renaming(self._old_tracer.from_host(old_name))
+        after = self._new_tracer.from_host(new_name)
+        if not before and not after:
+            # A bridge without an uplink can be recognised only by its addresses.
+            return old.addresses == new.addresses
+        return not before.isdisjoint(after)
 
     @cached_property
     def in_use(self) -> set[str]:
@@ -163,39 +168,48 @@ class HostComparison:
         for name, interface in self._old_tracer.interfaces.items():
             if interface.addresses or interface.kind or not is_bare(self._old_tracer, name):
                 names.add(name)
-        return (names & self._new_tracer.interfaces.keys()) | {*self.renamed, *self.renamed.values()}
+        remaining = names.intersection(self._new_tracer.interfaces)
+        return {*remaining, *self.renamed.keys(), *self.renamed.values()}
 
     @cached_property
     def _vlan_ranges(self) -> list[range]:
         """Ranges of VLAN IDs that both versions treat alike, so that one ID can represent each range."""
         bounds = {1, MAX_VLAN_ID + 1} | self._old_tracer.vlan_bounds() | self._new_tracer.vlan_bounds()
         for vlans in self._site.carried_vlans.values():
-            # The symmetric difference leaves the first ID of each run of VLANs, and the ID after its end.
-            bounds |= vlans ^ {vlan + 1 for vlan in vlans}
+            # Each run of consecutive VLANs adds its first ID, and the ID after its end.
+            bounds.update(vlan for vlan in vlans if vlan - 1 not in vlans)
+            bounds.update(vlan + 1 for vlan in vlans if vlan + 1 not in vlans)
         valid_bounds = sorted(bound for bound in bounds if 0 < bound <= MAX_VLAN_ID + 1)
         return [range(start, stop) for start, stop in pairwise(valid_bounds)]
 
     def _after_renaming(self, attachments: frozenset[Attachment]) -> frozenset[Attachment]:
         """Return old attachments with the new names of the network cards."""
-        return frozenset(
-            replace(attachment, port=self._renamed_cards.get(attachment.port, attachment.port))
-            for attachment in attachments
-        )
+        renamed = []
+        for attachment in attachments:
+            port = self._renamed_cards.get(attachment.port, attachment.port)
+            renamed.append(replace(attachment, port=port))
+        return frozenset(renamed)
 
     def _guest_vlans(self, device: Device, name: str) -> Iterator[tuple[Tags, range]]:
         """Yield the tags that the guests of an interface can have, each with the VLANs that it represents."""
-        yield (), range(0)
+        yield (), range(0)  # An untagged guest represents no VLAN.
         if name in device.bridges and device.bridges[name].vlan_aware:
-            yield from (((vlans.start,), vlans) for vlans in self._vlan_ranges)
+            for vlans in self._vlan_ranges:
+                tags = (vlans.start,)
+                yield tags, vlans
 
     def _carries_all_vlans(self, tracer: FrameTracer, bridge: str) -> bool:
         """Return whether a bridge passes practically all VLAN IDs, as with ``bridge-vids 2-4094``."""
-        carried = (len(vlans) for vlans in self._vlan_ranges if tracer.from_guest(bridge, (vlans.start,)))
-        return sum(carried) >= _MIN_WILDCARD_VLANS
+        carried_count = 0
+        for vlans in self._vlan_ranges:
+            if tracer.from_guest(bridge, tags=(vlans.start,)):
+                carried_count += len(vlans)
+        return carried_count >= _MIN_WILDCARD_VLANS
 
     # --- removals -------------------------------------------------------------------------------------------
 
     def _compare_addresses(self) -> Iterator[HostDifference]:
+        """Yield the problems of each address that the host has before the change."""
         silenced = without_arp(self._new) - without_arp(self._old)
         for name, address in self._old_addresses:
             before = self._after_renaming(self._old_tracer.from_host(name))
@@ -219,26 +233,26 @@ class HostComparison:
         # Without an uplink, an address serves only the guests of its own bridge.
         is_removed = not owners or (is_moved and not before)
         # On another network, DHCP assigns another address.
-        is_other_lease = address in _DYNAMIC and before and not before & after
+        is_on_other_network = bool(before) and before.isdisjoint(after)
+        is_other_lease = address in _DYNAMIC and is_on_other_network
         if is_removed or is_other_lease:
             return [self._explain_removal(name, address)]
 
         problems = list(self._compare_attachments(before, after))
         if before and silenced.issuperset(owners):
             problems.append((Severity.LOSS, "is unreachable, because address resolution is turned off"))
-        parsed_new_addresses = [
-            parse_interface_address(new_address) for _, new_address in self._new_addresses
-        ]
-        if parse_interface_address(address) not in parsed_new_addresses:
-            problems.append(
-                (Severity.ASSUMED, "gets a larger subnet, which is assumed to contain no routed host")
-            )
-        if is_moved and any(map(self._site.refers_to, (name, *owners))):
+        if not self._keeps_prefix_length(address):
+            problems.append((Severity.ASSUMED, _LARGER_SUBNET))
+        if is_moved and any(self._site.refers_to(interface) for interface in (name, *owners)):
             problems.append((Severity.UNVERIFIED, f"moves to {owners[0]}, so other firewall rules may apply"))
         if address.endswith(("/32", "/128")):
             # An unnumbered link only borrows the address, and routes decide how the address is reached.
             return list(_losses_as_unverified(problems))
         return problems
+
+    def _keeps_prefix_length(self, address: str) -> bool:
+        new_addresses = [parse_interface_address(text) for _, text in self._new_addresses]
+        return parse_interface_address(address) in new_addresses
 
     def _record_used_layers(self, before: frozenset[Attachment], after: frozenset[Attachment]) -> None:
         """Add the old and new interfaces below each kept attachment to ``_used_layers``."""
@@ -247,19 +261,24 @@ class HostComparison:
                 self._used_layers.update(attachment.layers)
 
     def _explain_removal(self, name: str, address: str) -> tuple[Severity, str]:
+        """Return the severity and the description of an address that an interface loses."""
         if name in self._new_tracer.down or self._new_tracer.masters(name):
             return (
                 Severity.LOSS,
                 "is unusable, because the interface is down or is a port of a bridge or bond",
             )
-        for owner, other in self._new_addresses:
-            if address in _DYNAMIC and self._old_tracer.from_host(name) & self._new_tracer.from_host(owner):
-                return Severity.UNVERIFIED, "is removed, and clients may not know the remaining addresses"
-            if other != address and without_prefix(other) == without_prefix(address):
-                return Severity.LOSS, f"becomes {other}, which excludes part of its subnet"
+        for owner, new_address in self._new_addresses:
+            if address in _DYNAMIC:
+                shared_attachments = self._old_tracer.from_host(name) & self._new_tracer.from_host(owner)
+                if shared_attachments:
+                    return Severity.UNVERIFIED, "is removed, and clients may not know the remaining addresses"
+            has_same_ip = without_prefix(new_address) == without_prefix(address)
+            if has_same_ip and new_address != address:
+                return Severity.LOSS, f"becomes {new_address}, which excludes part of its subnet"
         return Severity.LOSS, "is removed"
 
     def _compare_guests(self) -> Iterator[HostDifference]:
+        """Yield the problems of the guests on each interface that may have some before the change."""
         for name in guest_interfaces(self._old_tracer):
             new_name = self.renamed.get(name, name)
             new = self._new_tracer.interfaces.get(new_name)
@@ -299,26 +318,37 @@ class HostComparison:
         """Return the problems of the guests that use one range of VLANs on an interface."""
         new_name = self.renamed.get(name, name)
         after = self._new_tracer.from_guest(new_name, tags)
-        if tags and before and not after and not any(map(self._site.carries, before)):
-            return [(Severity.ASSUMED, _NOT_CARRIED)]
         loses_attachment = not before.issubset(after)
-        is_diverted = loses_attachment and before.issubset(self._undiverted.from_guest(new_name, tags))
-        # A list of all VLANs does not show which of them the guests use.
-        has_vnet = any(bridge == name and vlan in vlans for bridge, vlan in self._site.vnets)
-        if is_diverted and tags and not has_vnet and self._carries_all_vlans(self._old_tracer, name):
-            return [(Severity.ASSUMED, _DIVERTED)]
+        if tags and loses_attachment:
+            was_carried = any(self._site.carries(attachment) for attachment in before)
+            if not after and not was_carried:
+                return [(Severity.ASSUMED, _NOT_CARRIED)]
+            # The attachments would remain if no VLAN interface took their frames from the bridge.
+            is_diverted = before.issubset(self._undiverted.from_guest(new_name, tags))
+            if is_diverted and not self._shows_guests(name, vlans):
+                return [(Severity.ASSUMED, _DIVERTED)]
         self._record_used_layers(before, after)
         return list(self._compare_attachments(before, after, names_tags=not tags))
+
+    def _shows_guests(self, bridge: str, vlans: range) -> bool:
+        """Return whether a VNet or the VLAN list of a bridge suggests that guests use some of its VLANs."""
+        for vnet_bridge, vlan in self._site.vnets:
+            if vnet_bridge == bridge and vlan in vlans:
+                return True
+        # A list of all VLANs does not show which of them the guests use.
+        return not self._carries_all_vlans(self._old_tracer, bridge)
 
     def _compare_bare_ports(self) -> Iterator[HostDifference]:
         """Yield the changes to ports that are up without an address, as for macvlans or unnumbered BGP."""
         old, new = self._old_tracer, self._new_tracer
         still_started = started_interfaces(self._new, new)
-        for name in sorted(started_interfaces(self._old, old) - {"lo", *self._renamed_cards}):
-            if old.interfaces[name].kind or not is_bare(old, name):
+        for name in sorted(started_interfaces(self._old, old)):
+            is_card = not old.interfaces[name].kind and name != "lo"
+            if not is_card or name in self._renamed_cards or not is_bare(old, name):
                 continue
             is_removed = name not in new.interfaces
-            if is_removed or (name not in still_started and is_bare(new, name)):
+            is_stopped = not is_removed and name not in still_started and is_bare(new, name)
+            if is_removed or is_stopped:
                 reason = f"{name} is no longer up, but may be in use"
             elif new.mtu(name) < old.mtu(name):
                 reason = f"{name} gets a lower MTU, but may be in use"
@@ -330,22 +360,35 @@ class HostComparison:
         self, before: frozenset[Attachment], after: frozenset[Attachment], *, names_tags: bool = True
     ) -> Iterator[tuple[Severity, str]]:
         """Yield the differences between the old and new attachments of one address or guest VLAN."""
+        remaining = [attachment for attachment in sorted(before) if attachment in after]
+        lost = sorted(before - after)
+        if lost:
+            yield self._describe_lost_attachments(lost, remaining, names_tags=names_tags)
         # Equal attachments have the same port and tags, but may pass through other interfaces.
         new_version_of = {attachment: attachment for attachment in after}
-        kept = [attachment for attachment in sorted(before) if attachment in after]
-        lost = sorted(before - after)
+        for attachment in remaining:
+            yield from self._compare_mtus(attachment, new_version_of[attachment])
+
+    def _describe_lost_attachments(
+        self, lost: Sequence[Attachment], remaining: Sequence[Attachment], *, names_tags: bool
+    ) -> tuple[Severity, str]:
+        """Return the severity and the description of the attachments that an address or a guest loses."""
         # A lost bond member only costs redundancy if another member carries the same tags.
-        working_bonds = {(old.link, old.tags) for old in kept if old.link in self._old.device.lags}
-        cut = [old for old in lost if (old.link, old.tags) not in working_bonds]
-        if cut:
-            ports = ", ".join(str(old) if names_tags else old.port for old in cut)
-            yield Severity.LOSS, f"no longer reaches the network through {ports}"
-        elif lost:
-            is_redundant = all(self._bond_survives(old.link, kept) for old in lost)
-            severity = Severity.LOST_REDUNDANCY if is_redundant else Severity.UNVERIFIED
-            yield severity, f"loses the redundancy and the capacity of {lost[0].port}"
-        for old in kept:
-            yield from self._compare_mtus(old, new_version_of[old])
+        working_bonds = set()
+        for attachment in remaining:
+            if attachment.link in self._old.device.lags:
+                working_bonds.add((attachment.link, attachment.tags))
+        cut_off = []
+        for attachment in lost:
+            if (attachment.link, attachment.tags) not in working_bonds:
+                name = str(attachment) if names_tags else attachment.port
+                cut_off.append(name)
+        if cut_off:
+            return Severity.LOSS, f"no longer reaches the network through {', '.join(cut_off)}"
+
+        is_redundant = all(self._bond_survives(attachment.link, remaining) for attachment in lost)
+        severity = Severity.LOST_REDUNDANCY if is_redundant else Severity.UNVERIFIED
+        return severity, f"loses the redundancy and the capacity of {lost[0].port}"
 
     def _compare_mtus(self, old: Attachment, new: Attachment) -> Iterator[tuple[Severity, str]]:
         """Yield the most serious change to the MTUs between an interface and its port, if there is any."""
@@ -363,7 +406,9 @@ class HostComparison:
 
         largest = max(new_mtus)
         is_largest_raised = largest > max(old_mtus)
-        path_mtu = min(*new_mtus, self._site.max_packet or new_top)
+        path_mtu = min(new_mtus)
+        if self._site.max_packet:
+            path_mtu = min(path_mtu, self._site.max_packet)
         if is_largest_raised and largest > _MAX_MTU:
             yield Severity.LOSS, f"gets MTU {largest}, which the kernel rejects"
         elif is_largest_raised and largest > _MAX_USUAL_MTU:
@@ -388,11 +433,7 @@ class HostComparison:
 
     def _compare_settings(self) -> Iterator[HostDifference]:
         """Yield the changed settings that ``EFFECTS`` does not show to be safe."""
-        renames = self.renamed | self._renamed_cards
-        new_names = {name: renames.get(name, name) for name in self._old_settings}
-        added = [name for name in self._new_settings if name not in new_names.values()]
-        new_names.update({name: name for name in added})
-        for name, new_name in new_names.items():
+        for name, new_name in self._new_names().items():
             old, new = self._old_settings.get(name, {}), self._new_settings.get(new_name, {})
             for key in sorted(self._relevant_changes(name, new_name)):
                 effect = EFFECTS.get(key, SettingEffect())
@@ -406,24 +447,23 @@ class HostComparison:
                         needs_failure=needs_failure,
                     )
 
+    def _new_names(self) -> dict[str, str]:
+        """Map the name of each old interface to its new name, and that of each added interface to itself."""
+        renames = self.renamed | self._renamed_cards
+        new_names = {name: renames.get(name, name) for name in self._old_settings}
+        added = [name for name in self._new_settings if name not in new_names.values()]
+        return new_names | {name: name for name in added}
+
     def _relevant_changes(self, name: str, new_name: str) -> set[str]:
         """Return the changed settings of an interface that matter and that no other stage evaluates."""
         old, new = self._old_settings.get(name, {}), self._new_settings.get(new_name, {})
         keys = {key for key in old.keys() | new.keys() if old.get(key) != new.get(key)}
-        if name not in self._old_settings or new_name not in self._new_settings:
-            # An interface that appears or disappears matters to the traffic that passes through it. Only
-            # its querier can affect other traffic.
-            keys -= _OF_GUESTS
-            if name not in self._used_layers:
-                has_uplink = self._old_tracer.from_guest(name) or self._new_tracer.from_guest(name)
-                keys &= {"querier"} if has_uplink else set()
-        elif new.get("filters_vlans"):
-            # Filtering drops no guest's tag on the uplink if all VLANs pass, or if there is no uplink.
-            is_harmless = self._carries_all_vlans(
-                self._new_tracer, new_name
-            ) or not self._old_tracer.from_guest(name)
-            if is_harmless:
-                keys.discard("filters_vlans")
+        is_in_both_versions = name in self._old_settings and new_name in self._new_settings
+        if not is_in_both_versions:
+            keys = self._relevant_when_added_or_removed(name, keys)
+        elif new.get("filters_vlans") and self._filters_no_guest(name, new_name):
+            keys.discard("filters_vlans")
+
         if name in self._site.simulated_bridges:
             keys -= _SIMULATED
         if new_name in self._site.matched_bonds:
@@ -433,6 +473,23 @@ class HostComparison:
             keys -= _OF_BOND_MODE if is_still_bond else _DURING_FAILURE
         return keys
 
+    def _relevant_when_added_or_removed(self, name: str, keys: set[str]) -> set[str]:
+        """Select the settings that matter if their whole interface appears or disappears."""
+        carries_traffic = name in self._used_layers
+        if carries_traffic:
+            return keys - _OF_GUESTS
+        # Only a querier can affect the traffic that does not pass through its interface.
+        has_uplink = self._old_tracer.from_guest(name) or self._new_tracer.from_guest(name)
+        if has_uplink and "querier" in keys:
+            return {"querier"}
+        return set()
+
+    def _filters_no_guest(self, name: str, new_name: str) -> bool:
+        """Return whether VLAN filtering drops no guest's tag, because all VLANs pass or no uplink exists."""
+        if self._carries_all_vlans(self._new_tracer, new_name):
+            return True
+        return not self._old_tracer.from_guest(name)
+
     def _compare_fail_back(self) -> Iterator[HostDifference]:
         """Yield the bonds that start to fail back to a member whose switch port may still be blocking."""
         for name, before in self._old.device.lags.items():
@@ -441,7 +498,8 @@ class HostComparison:
                 continue
             updelay_ms = after.settings.get("updelay") or after.settings.get("bond_updelay") or 0
             updelay_s = int(updelay_ms) / 1000
-            for member in sorted(fail_back_members(after) - fail_back_members(before)):
+            new_fail_back_members = fail_back_members(after) - fail_back_members(before)
+            for member in sorted(new_fail_back_members):
                 event = f"{name} now fails back to {member}, whose switch port"
                 delay_s = self._site.port_delays_s.get(member)
                 if delay_s is None:
@@ -463,6 +521,9 @@ class HostComparison:
         for name, bridge in self._new.device.bridges.items():
             if not _runs_spanning_tree(bridge.settings):
                 yield from self._find_loop(old_names.get(name, name), name)
+
+    def _find_second_masters(self) -> Iterator[HostDifference]:
+        """Yield the interfaces that become a port of a further bridge or bond."""
         for name in self._new_tracer.interfaces:
             masters = self._new_tracer.masters(name)
             if len(masters) > 1 and len(masters) > len(self._old_tracer.masters(name)):
@@ -502,8 +563,11 @@ def _runs_spanning_tree(settings: Mapping[str, object]) -> bool:
 
 
 def _outer_vlans(attachments: Collection[Attachment]) -> tuple[int, ...]:
-    return tuple(sorted({attachment.tags[0] for attachment in attachments if attachment.tags}))
+    outer_tags = {attachment.tags[0] for attachment in attachments if attachment.tags}
+    return tuple(sorted(outer_tags))
 
 
 def _links(attachments: Collection[Attachment]) -> list[str]:
-    return sorted({str(replace(attachment, port=attachment.link)) for attachment in attachments})
+    """Describe the distinct links of some attachments. The members of a bond count as one link."""
+    links = {replace(attachment, port=attachment.link) for attachment in attachments}
+    return sorted({str(link) for link in links})

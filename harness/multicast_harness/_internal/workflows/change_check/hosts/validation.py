@@ -68,7 +68,10 @@ def _is_valid_name(name: str) -> bool:
 def _validate(interface: HostInterface) -> Iterator[InvalidValue]:
     name = interface.name
     # An alias such as eth0:1 is the label of an address.
-    if not _is_valid_name(name if interface.kind else name.partition(":")[0]):
+    kernel_name = name
+    if not interface.kind:
+        kernel_name, _, _ = name.partition(":")
+    if not _is_valid_name(kernel_name):
         reason = f"the kernel rejects the name {name}; use at most 15 bytes, without spaces, / or :"
         # A card can have a long alternative name, and netplan can refer to it by an arbitrary ID.
         is_certain = bool(interface.kind) and _PLACEHOLDER_MARKS.isdisjoint(name)

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
+from functools import cached_property
 
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.service_files import all_files, firewalld_item
@@ -52,7 +53,8 @@ def has_edited_front_end(old: Site, new: Site) -> bool:
     """Return whether a file of firewalld or of the Proxmox VE firewall is newer than the listed rules."""
     if not new.inputs.snapshots:
         return False
-    return any(is_proxmox_file(member) or firewalld_item(member.path) for member in _Edits(old, new).edited)
+    edited_files = _Edits(old, new).edited
+    return any(is_proxmox_file(member) or firewalld_item(member.path) for member in edited_files)
 
 
 def unchanged_outputs(old: Site, new: Site) -> set[str]:
@@ -83,38 +85,44 @@ class _Edits:
 
     def superseded_copies(self) -> Iterator[Member]:
         """Yield both versions of each further copy of a changed file in the cluster file system."""
-        edited_sources = self._edited_shared_files()
-        are_local_copies_edited = self._are_all_local_copies_edited()
         for key, member in self._new.items():
             host, path = key
-            is_shared_config = path in _LOCAL_PATH_BY_SHARED
-            is_cluster_config = is_shared_config or path in _SHARED_PATH_BY_LOCAL
-            local_copy = None
-            if is_shared_config:
-                local_copy = self._new.get((host, _LOCAL_PATH_BY_SHARED[path]))
-            if are_local_copies_edited and is_cluster_config:
-                # The local copies show the differences between the nodes, so they replace the shared file.
-                is_superseded = is_shared_config and _digest(local_copy) == digest_of(member)
-            elif host in self._recollected:
-                # The node has been collected again, so its local copy shows which file it really has.
-                is_superseded = self._is_copy(member, local_copy, may_be_outdated=False)
-            else:
-                # An edit of one copy of a shared file reaches every node, and replaces the other copies.
-                shared_path = _SHARED_PATH_BY_LOCAL.get(path, path)
-                is_superseded = self._is_copy(member, edited_sources.get(shared_path), may_be_outdated=True)
-            if is_superseded:
+            if self._is_superseded(member, host, path):
                 if key in self._old:
                     yield self._old[key]
                 yield member
 
+    def _is_superseded(self, member: Member, host: str, path: str) -> bool:
+        """Return whether another copy of a shared file in NEW stands for this copy."""
+        is_shared_config = path in _LOCAL_PATH_BY_SHARED
+        is_local_config = path in _SHARED_PATH_BY_LOCAL
+        local_copy = None
+        if is_shared_config:
+            local_copy = self._new.get((host, _LOCAL_PATH_BY_SHARED[path]))
+
+        if self._are_all_local_copies_edited:
+            # The local copies show the differences between the nodes, so they replace the shared file.
+            if is_local_config:
+                return False
+            if is_shared_config:
+                return _digest(local_copy) == digest_of(member)
+        if host in self._recollected:
+            # The node has been collected again, so its local copy shows which file it really has.
+            return self._is_copy(member, local_copy, may_be_outdated=False)
+        # An edit of one copy of a shared file reaches every node, and replaces the other copies.
+        shared_path = _SHARED_PATH_BY_LOCAL.get(path, path)
+        return self._is_copy(member, self._edited_shared_files.get(shared_path), may_be_outdated=True)
+
+    @cached_property
     def _edited_shared_files(self) -> dict[str, Member]:
-        """Return the first edited copy of each file that all nodes share, by its path."""
+        """The first edited copy of each file that all nodes share, by its path."""
         files: dict[str, Member] = {}
         for member in self.edited:
             if member.path.startswith(_SHARED_FOLDER) and not member.path.startswith(_NODE_FOLDER):
                 files.setdefault(member.path, member)
         return files
 
+    @cached_property
     def _are_all_local_copies_edited(self) -> bool:
         local_copies = [member for (_, path), member in self._new.items() if path in _SHARED_PATH_BY_LOCAL]
         return bool(local_copies) and all(member in self.edited for member in local_copies)
@@ -127,13 +135,20 @@ class _Edits:
         source_before = _digest(self._old.get((source.host, source.path)))
         if before != source_before:
             return False
-        return digest_of(member) == digest_of(source) or (may_be_outdated and digest_of(member) == before)
+        after = digest_of(member)
+        has_same_edit = after == digest_of(source)
+        is_unedited = after == before
+        return has_same_edit or (may_be_outdated and is_unedited)
 
 
 def _files_by_host(site: Site) -> dict[tuple[str, str], Member]:
     """Return the files and outputs of the hosts, by their host and their path or command."""
-    members = (member for member in all_files(site.inputs) if member.host)
-    return {(member.host, member.path or member.command or member.item): member for member in members}
+    files = {}
+    for member in all_files(site.inputs):
+        if member.host:
+            origin = member.path or member.command or member.item
+            files[member.host, origin] = member
+    return files
 
 
 def _digest(member: Member | None) -> bytes | None:
@@ -151,30 +166,38 @@ def _without(site: Site, names: Collection[str], added: Sequence[Member] = ()) -
 
 def _with_loaded_rules(old: Site, new: Site, file: Member) -> tuple[Site, Site]:
     """Replace the listing of a host's rules in NEW with the result of loading an edited file."""
-    command = _LISTINGS[file.path]
-    old_listing = _find_listing(old, file.host, command)
-    new_listing = _find_listing(new, file.host, command)
     old_file = _files_by_host(old).get((file.host, file.path))
     new = replace(new, edited_rule_files=(*new.edited_rule_files, file))
     if old_file is not None:
         old = replace(old, edited_rule_files=(*old.edited_rule_files, old_file))
+
+    command = _LISTINGS[file.path]
+    old_listing = _find_listing(old, file.host, command)
+    new_listing = _find_listing(new, file.host, command)
     if old_listing is None or new_listing is None:
         # Without a listing, the host is assumed to have loaded each version of the file.
         if old_file is not None:
-            old = _without(old, {old_file.name}, added=[replace(old_file, command=command)])
-        return old, _without(new, {file.name}, added=[replace(file, command=command)])
+            old = _with_file_as_listing(old, old_file, command)
+        return old, _with_file_as_listing(new, file, command)
+
     listed_tables = _tables(old, old_listing)
     old = _without_nft_view(old, file.host, listed_tables)
     new = _without_nft_view(new, file.host, listed_tables)
 
+    # OLD keeps only the listing. In NEW, the loaded file replaces the listing and is paired with the old one.
     text = _rules_after_loading(new, file, new_listing, old_file)
     loaded = replace(file, command=new_listing.command, kind=new_listing.kind).with_text(text)
     new = _without(new, {file.name, new_listing.name}, added=[loaded])
-    # The edited file becomes the new version of the old listing.
-    new = replace(new, file_keys={**new.file_keys, file.name: file_key(old, old_listing.name)})
+    listing_key = file_key(old, old_listing.name)
+    new = replace(new, file_keys={**new.file_keys, file.name: listing_key})
     if old_file is not None:
         old = _without(old, {old_file.name})
     return old, new
+
+
+def _with_file_as_listing(site: Site, file: Member, command: str) -> Site:
+    """Return a site in which a rule file counts as the output of the command that lists its rules."""
+    return _without(site, {file.name}, added=[replace(file, command=command)])
 
 
 def _rules_after_loading(site: Site, file: Member, listing: Member, old_file: Member | None) -> str:
@@ -182,8 +205,9 @@ def _rules_after_loading(site: Site, file: Member, listing: Member, old_file: Me
     lines = file.text().splitlines()
     if not _flushes_ruleset(file):
         # The tables that the file does not contain remain in the kernel.
-        replaced = {table.key for table in _tables(site, file)}
-        lines += [table.text for table in _tables(site, listing) if table.key not in replaced]
+        replaced_keys = {table.key for table in _tables(site, file)}
+        remaining_tables = [table for table in _tables(site, listing) if table.key not in replaced_keys]
+        lines += [table.text for table in remaining_tables]
     elif old_file is not None and _flushes_ruleset(old_file):
         # The file is compared with a listing, in which an unchanged flush would look like an added line.
         lines = ["" if FLUSH_RULESET.fullmatch(line) else line for line in lines]
@@ -214,10 +238,12 @@ def _without_nft_view(site: Site, host: str, tables: Sequence[Table]) -> Site:
 
 
 def _find_listing(site: Site, host: str, command: str) -> Member | None:
+    """Return the output of a command on a host, or None if the site lacks it."""
     for member in site.inputs.members:
         # The collector names the back end, as in iptables-nft-save.
         plain = member.command.replace("-nft-save", "-save").replace("-legacy-save", "-save")
-        if member.host == host and not member.path and plain.startswith(command):
+        is_output_of_host = member.host == host and not member.path
+        if is_output_of_host and plain.startswith(command):
             return member
     return None
 

@@ -14,12 +14,15 @@ def file_key(site: Site, name: str) -> str:
     """
     if name in site.file_keys:
         return site.file_keys[name]
-    hosts = {snapshot.name: snapshot.host for snapshot in site.inputs.snapshots if snapshot.host}
+    host_by_archive = {snapshot.name: snapshot.host for snapshot in site.inputs.snapshots if snapshot.host}
     # The name of an archive is followed by "/" or "[", or is the whole name.
     separators = [index for index, character in enumerate(name) if character in "/["]
     for end in (*separators, len(name)):
-        if name[:end] in hosts:
-            return hosts[name[:end]] + name[end:]
+        archive, rest = name[:end], name[end:]
+        if archive in host_by_archive:
+            return host_by_archive[archive] + rest
+
+    # Any other file is identified by its path below the argument that contains it.
     for root in site.arguments:
         if name == root:
             return Path(root).name

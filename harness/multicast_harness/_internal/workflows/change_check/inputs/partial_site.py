@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.ingest.bundles import Inputs, Member
 from multicast_harness._internal.ingest.bundles.service_files import all_files
 from multicast_harness._internal.ingest.cluster_inputs import choose_cluster
 from multicast_harness._internal.ingest.host_inputs import CLUSTER_FILES
@@ -16,40 +16,46 @@ from multicast_harness._internal.workflows.change_check.inputs.file_keys import 
 def complete_site(part: Site, old: Site) -> Site:
     """Return a site with the files of ``part``, and with the files of OLD that they do not replace."""
     keys: dict[str, str] = {}
-    replaced: set[str] = set()
-    for member, earlier in _replacements(part, old):
-        keys.setdefault(member.name, file_key(old, earlier.name))
-        replaced.add(earlier.name)
+    replaced_names: set[str] = set()
+    for member, old_member in _replacements(part, old):
+        keys.setdefault(member.name, file_key(old, old_member.name))
+        replaced_names.add(old_member.name)
+    inputs = _merged_inputs(part, old, replaced_names)
+    return replace(part, inputs=inputs, arguments=(*part.arguments, *old.arguments), file_keys=keys)
 
+
+def _merged_inputs(part: Site, old: Site, replaced_names: set[str]) -> Inputs:
+    """Return the inputs of ``part``, together with the files and archives of OLD that remain valid."""
     # A new archive of a host replaces its whole old archive.
-    archived = {snapshot.host for snapshot in part.inputs.snapshots}
-    kept_snapshots = {
-        snapshot.host: snapshot for snapshot in old.inputs.snapshots if snapshot.host not in archived
-    }
+    archived_hosts = {snapshot.host for snapshot in part.inputs.snapshots}
+    old_snapshots = {}
+    for old_snapshot in old.inputs.snapshots:
+        if old_snapshot.host not in archived_hosts:
+            old_snapshots[old_snapshot.host] = old_snapshot
+    old_kernel_state = [member for member in old.inputs.kernel_state if member.host not in archived_hosts]
 
     # The files of one host are read together only if they share an archive or a root folder.
     members = []
     for member in part.inputs.members:
-        snapshot = member.snapshot or kept_snapshots.get(member.host)
+        snapshot = member.snapshot or old_snapshots.get(member.host)
         members.append(replace(member, snapshot=snapshot))
     roots = _root_folders(part)
 
     unparsed = list(part.inputs.unparsed)
     parsed_names = {member.name for member in old.inputs.members}
-    for member in _kept_files(old, replaced, archived):
+    for member in _kept_files(old, replaced_names, archived_hosts):
         if member.name in parsed_names:
             members.append(_in_root_folder(member, roots))
         else:
             unparsed.append(_in_root_folder(member, roots))
 
-    inputs = replace(
+    return replace(
         part.inputs,
         members=tuple(members),
         unparsed=tuple(unparsed),
-        snapshots=(*part.inputs.snapshots, *kept_snapshots.values()),
-        kernel_state=(*part.inputs.kernel_state, *_kernel_state(old, archived)),
+        snapshots=(*part.inputs.snapshots, *old_snapshots.values()),
+        kernel_state=(*part.inputs.kernel_state, *old_kernel_state),
     )
-    return replace(part, inputs=inputs, arguments=(*part.arguments, *old.arguments), file_keys=keys)
 
 
 def _root_folders(site: Site) -> dict[str, str]:
@@ -74,10 +80,6 @@ def _in_root_folder(member: Member, roots: dict[str, str]) -> Member:
     if member.snapshot is None and member.path and member.host in roots:
         return replace(member, name=roots[member.host] + member.path)
     return member
-
-
-def _kernel_state(old: Site, archived: set[str]) -> Iterator[Member]:
-    return (member for member in old.inputs.kernel_state if member.host not in archived)
 
 
 def _replacements(part: Site, old: Site) -> Iterator[tuple[Member, Member]]:
@@ -105,6 +107,8 @@ def _replacements_by_content(
             copies += [earlier for earlier in earlier_members if earlier.path in CLUSTER_FILES]
             for earlier in (old_cluster_file.member, *copies):
                 yield file.member, earlier
-        for old_file in old_files:
-            if file.is_switch and file.hosts and file.hosts == old_file.hosts:
-                yield file.member, old_file.member
+        if file.is_switch and file.hosts:
+            # The file of a switch replaces the old files that have the same host names.
+            for old_file in old_files:
+                if old_file.hosts == file.hosts:
+                    yield file.member, old_file.member

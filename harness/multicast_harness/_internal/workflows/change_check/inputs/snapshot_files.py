@@ -109,8 +109,7 @@ def parse_snapshots(
     """Return parsed copies of two loaded sites. All copies of a site share the results of its parser."""
     today, planned = replace(old), replace(new)
     # Hosts whose network configuration was edited are compared file by file.
-    edited_files = _network_files(today.inputs) ^ _network_files(planned.inputs)
-    edited_hosts = {host for host, _path, _digest in edited_files}
+    edited_hosts = _hosts_with_edited_network(today.inputs, planned.inputs)
     today.persistent = planned.persistent = {*edited_hosts, *from_files}
     old_entries, new_entries = _both_sides(today, planned)
 
@@ -163,7 +162,8 @@ def _read_new_file(
         file = old
     else:
         file = read_file(name, entry, parser, old)
-    if old is not None and old.is_switch and file.status in {FileStatus.UNRECOGNISED, FileStatus.OUTPUT}:
+    was_switch = old is not None and old.is_switch
+    if was_switch and file.status in {FileStatus.UNRECOGNISED, FileStatus.OUTPUT}:
         message = f"{file.path} is no longer a switch configuration; save the device's configuration again"
         raise InputFileError(message)
     return file
@@ -195,7 +195,8 @@ def _on_earlier_platform(
         return file  # The old version describes a host.
 
     detected = [configuration.platform for configuration in file.configurations]
-    if any(candidate.profile and candidate != platform for candidate in detected):
+    is_other_switch = any(candidate.profile and candidate != platform for candidate in detected)
+    if is_other_switch:
         return parser.file(member, platform.name)
     if file.status is FileStatus.UNRECOGNISED:
         # The change may remove the lines that identified the platform. The host name confirms the choice.
@@ -206,19 +207,27 @@ def _on_earlier_platform(
 
 
 def _common_name(old: Member, new: Member) -> str:
-    """Return a name for a host whose two paths suggest different names, as OLD and NEW themselves do."""
-    before, after = names_in_path(old.name), names_in_path(new.name)
-    if before[:1] == after[:1]:
+    """Return one name for a host whose two paths suggest different names, such as "old" and "new".
+
+    Return an empty string if both paths suggest the same name first.
+    """
+    old_names, new_names = names_in_path(old.name), names_in_path(new.name)
+    if old_names[:1] == new_names[:1]:
         return ""
-    shared = [name for name in before if name in after]
-    return shared[0] if shared else UNNAMED_HOST
+    for name in old_names:
+        if name in new_names:
+            return name
+    return UNNAMED_HOST
 
 
 def _with_host_name(file: InputFile, name: str) -> InputFile:
     """Name the host in a file, unless it has a name."""
-    if not name or file.hosts or len(file.configurations) != 1 or not is_host(file.configurations[0]):
+    if not name or file.hosts or len(file.configurations) != 1:
         return file
-    return replace(file, configurations=(with_host(file.configurations[0], name),))
+    (configuration,) = file.configurations
+    if not is_host(configuration):
+        return file
+    return replace(file, configurations=(with_host(configuration, name),))
 
 
 def input_findings(old: Site, new: Site) -> Iterator[Unverified | Assumption]:
@@ -248,7 +257,10 @@ def _unverified_faults(
     # The diagnosis of an unchanged line may differ, because it depends on the configurations.
     old_digests = {file.digest for file in old.files}
     unchanged_files = {file.member.name for file in new.files if file.digest and file.digest in old_digests}
-    old_places = {(name, entry.line) for (name, _), entry in old_assumptions.items() if entry.line}
+    old_places = set()
+    for (name, _), assumption in old_assumptions.items():
+        if assumption.line:
+            old_places.add((name, assumption.line))
     for (name, _), fault in new_faults.items():
         is_at_known_line = fault.file in unchanged_files and (name, fault.line) in old_places
         if not is_at_known_line:
@@ -273,12 +285,12 @@ def _cluster_files(site: Site) -> set[tuple[str, bytes]]:
 def _assumptions(site: Site) -> _Assumptions:
     """Return a site's assumptions by the key of their file and their reason, to match the two versions."""
     unreadable = {gap.name for gap in _unreadable(site)}
-    assumptions = (*site.faults, *site.selection.assumptions, *site.conflicts)
-    return {
-        (file_key(site, entry.file), entry.reason): entry
-        for entry in assumptions
-        if entry.file not in unreadable
-    }
+    assumptions = {}
+    for assumption in (*site.faults, *site.selection.assumptions, *site.conflicts):
+        if assumption.file not in unreadable:  # ``_unused_files`` reports an unreadable file.
+            key = file_key(site, assumption.file)
+            assumptions[key, assumption.reason] = assumption
+    return assumptions
 
 
 def _unreadable(site: Site) -> list[Unread]:
@@ -306,9 +318,11 @@ def _both_sides(old: Site, new: Site) -> tuple[_Entries, _Entries]:
     # The unevaluated settings are listed only if they change.
     before, after = _unevaluated(old), _unevaluated(new)
     in_both = before.keys() & after.keys()
-    unchanged = {name for name in in_both if _is_same_digest(before[name].digest, after[name].digest)}
-    old_entries.update({name: file for name, file in before.items() if name not in unchanged})
-    new_entries.update({name: file for name, file in after.items() if name not in unchanged})
+    for name in in_both:
+        if _is_same_digest(before[name].digest, after[name].digest):
+            del before[name], after[name]
+    old_entries.update(before)
+    new_entries.update(after)
     return old_entries, new_entries
 
 
@@ -323,6 +337,12 @@ def _unevaluated(site: Site) -> dict[str, InputFile]:
     return files
 
 
+def _hosts_with_edited_network(old: Inputs, new: Inputs) -> set[str]:
+    """Return the hosts on which a network file is added, removed or changed."""
+    in_one_version_only = _network_files(old).symmetric_difference(_network_files(new))
+    return {host for host, _path, _digest in in_one_version_only}
+
+
 def _network_files(inputs: Inputs) -> set[tuple[str, str, bytes]]:
     return {(member.host, member.path, digest_of(member)) for member in network_files(inputs.members)}
 
@@ -331,7 +351,10 @@ def _entries(site: Site) -> _Entries:
     """List the files of a site. A file that the model does not use is listed so that a change is noticed."""
     entries: _Entries = {}
     for member in _with_file_sets(site):
-        name = posixpath.join(member.root, NETWORK_FILES) if isinstance(member, NetworkFiles) else member.name
+        name = member.name
+        if isinstance(member, NetworkFiles):
+            # Joined files get a fixed name, so that both versions have the same key.
+            name = posixpath.join(member.root, NETWORK_FILES)
         entries[file_key(site, name)] = member
 
     for member, problem in _unused_files(site, used=_member_names(entries)):
@@ -365,6 +388,7 @@ def _unused_files(site: Site, used: set[str]) -> Iterator[tuple[Member, str]]:
             yield member, "the model does not use this file"
     for member in site.inputs.members:
         if is_sysctl(member) and member.host not in hosts_with_state:
+            # The file is reduced to this one setting, so that it differs only if the setting changes.
             state = "on" if _FILTERS_BRIDGED.search(member.text()) else "off"
             yield member.with_text(state), "the effect of bridge-nf-call-iptables is not evaluated"
     for gap in _unreadable(site):
@@ -399,7 +423,10 @@ def _is_host_file(file: InputFile) -> bool:
     """Return whether a file is part of a host's configuration. A drop-in file is too short to recognise."""
     if file.status is FileStatus.UNREADABLE or file.is_switch or file.evidence.rules:
         return False
-    return bool(file.configurations) or not file.member.name.endswith(".yaml")
+    if file.configurations:
+        return True
+    # An unrecognised YAML file may belong to any program, whereas the other names indicate a network file.
+    return not file.member.name.endswith(".yaml")
 
 
 def _fail(reason: str) -> NoReturn:

@@ -49,9 +49,10 @@ class FixIndex:
         try:
             data = json.loads(_read(path))
             if data["version"] == _VERSION:
-                return cls(
-                    inputs=[os.fspath(name) for name in data["inputs"]], originals={**data["originals"]}
-                )
+                # Both conversions raise TypeError for a value of the wrong type.
+                inputs = [os.fspath(name) for name in data["inputs"]]
+                originals = {**data["originals"]}
+                return cls(inputs=inputs, originals=originals)
         except (ValueError, KeyError, TypeError, RecursionError):
             pass
         raise InputFileError(f"{path} is damaged or has an unknown format; write the fix again")
@@ -66,7 +67,9 @@ def load_old(path: Path) -> Site:
     """Load OLD, which may be the index of a written fix. Raises InputFileError."""
     if path.name != INDEX:
         return load_site((path.as_posix(),))
-    return load_inputs([os.fspath(path.resolve().parent / name) for name in FixIndex.read(path).inputs])
+    index = FixIndex.read(path)
+    folder = path.resolve().parent
+    return load_inputs([os.fspath(folder / name) for name in index.inputs])
 
 
 def load_inputs(names: Sequence[str]) -> Site:
@@ -75,8 +78,10 @@ def load_inputs(names: Sequence[str]) -> Site:
     site = load_site(paths, skip_damaged=True)
     if len(paths) == 1:
         return site
-    common = short_path(os.path.commonpath([os.path.abspath(path) for path in paths]))  # noqa: PTH100
-    if common != "." and not all(path.startswith(f"{common}/") for path in paths):
+    absolute_paths = [os.path.abspath(path) for path in paths]  # noqa: PTH100
+    common = short_path(os.path.commonpath(absolute_paths))
+    is_prefix_of_all = common == "." or all(path.startswith(f"{common}/") for path in paths)
+    if not is_prefix_of_all:
         # Some inputs are in the current folder and others are not.
         site = load_site([Path(path).absolute().as_posix() for path in paths], skip_damaged=True)
     return replace(site, arguments=(common,))
@@ -85,7 +90,9 @@ def load_inputs(names: Sequence[str]) -> Site:
 def short_path(name: str | Path) -> str:
     """Return a path relative to the current folder if it is inside that folder, and otherwise absolute."""
     path = Path(os.path.abspath(name))  # noqa: PTH100  links keep their names
-    return (path.relative_to(Path.cwd()) if path.is_relative_to(Path.cwd()) else path).as_posix()
+    if path.is_relative_to(Path.cwd()):
+        path = path.relative_to(Path.cwd())
+    return path.as_posix()
 
 
 def stored_name(site: Site, member: Member) -> str:
@@ -102,10 +109,12 @@ def load_written_fix(folder: Path, old: Site) -> Site:
     changed: dict[str, Member] = {}
     for path in sorted(folder.rglob("*")):
         name = path.relative_to(folder).as_posix()
-        if not path.is_file() or name in {INDEX, MANIFEST} or any(map(is_debris, name.split("/"))):
+        is_ignored = name in {INDEX, MANIFEST} or any(is_debris(part) for part in name.split("/"))
+        if is_ignored or not path.is_file():
             continue
         target = name.removesuffix(path.suffix)
-        if path.suffix in {PATCH, COMMANDS} and target in originals:
+        describes_change = path.suffix in {PATCH, COMMANDS} and target in originals
+        if describes_change:
             original = originals[target]
             changed[target] = original.with_text(_apply(path, original, old.parser))
         else:
@@ -138,7 +147,9 @@ def _apply(path: Path, original: Member, parser: FileParser) -> str:
     configurations = parser.file(original).configurations
     if len(configurations) != 1 or not supports(configurations[0]):
         raise InputFileError(f"{path}: commands cannot be applied to {original.name}")
-    applied = apply_commands(configurations[0], with_commit(configurations[0], _read(path).splitlines()))
+    (switch,) = configurations
+    commands = with_commit(switch, _read(path).splitlines())
+    applied = apply_commands(switch, commands)
     if applied.problems:
         raise InputFileError(f"{path}: {applied.problems[0]}")
     return applied.text
@@ -163,8 +174,8 @@ def _added_file(name: str, originals: Mapping[str, Member]) -> Member:
     """Return an empty file that belongs to the same host as the files of OLD in its folder."""
     root = _device_folder(name)
     added = Member(name=name, opener=from_disk(Path(name)))
-    for other, sibling in originals.items():
-        if sibling.host and other.startswith(f"{root}/etc/"):
+    for sibling_name, sibling in originals.items():
+        if sibling.host and sibling_name.startswith(f"{root}/etc/"):
             on_host = replace(added, host=sibling.host, snapshot=sibling.snapshot)
             return on_host.at_path(name.removeprefix(root))
     return added
@@ -203,8 +214,11 @@ class _FileMover:
     def __init__(self, old: Site, folder: str, changed: Mapping[str, Member]) -> None:
         self._old, self._folder, self._changed = old, folder, changed
         self._unplaced = dict(changed)
-        host_files = [name for name, member in changed.items() if not _is_switch(old, member)]
-        self._host_folders = {_device_folder(name) for name in host_files} - {""}
+        self._host_folders: set[str] = set()
+        for name, member in changed.items():
+            device_folder = _device_folder(name)
+            if device_folder and not _is_switch(old, member):
+                self._host_folders.add(device_folder)
         self.file_keys: dict[str, str] = {}
         self.snapshots: dict[Snapshot | None, Snapshot] = {}
         for member in changed.values():
@@ -233,6 +247,7 @@ class _FileMover:
         return tuple(members)
 
     def _is_moved(self, name: str, member: Member) -> bool:
+        """Return whether a file has changed, or belongs to a host that has a changed file."""
         if name in self._changed:
             return True
         # Of the files in an archive, only those under /etc move.

@@ -46,4 +46,4 @@ def _login_addresses(state: SiteState, node: str) -> list[Address]:
     management = state.management_address(node)
     if management is not None and (host.named_address or has_default_route):
         return [management]
-    return [own.value.ip for own in host.addresses]
+    return [address.value.ip for address in host.addresses]

@@ -11,7 +11,7 @@ from itertools import combinations
 from weakref import WeakKeyDictionary
 
 from multicast_harness._internal.net.protocols.firewall.packet import UDP
-from multicast_harness._internal.site.cluster import LinkMode
+from multicast_harness._internal.site.cluster import ClusterConfig, LinkMode
 from multicast_harness._internal.workflows.change_check.needs.catalogue import (
     QUORUM,
     Need,
@@ -92,14 +92,17 @@ class Assessment:
         return outcome
 
     def _evaluate(self, connection: Connection) -> ConnectionOutcome:
-        if off := self.state.off.intersection((connection.sender, connection.receiver)):
-            return ConnectionOutcome(Health.BROKEN, f"{min(off)} is off")
+        """Trace a connection, and simulate the effect of snooping if it is the cluster's multicast."""
+        for host in sorted((connection.sender, connection.receiver)):
+            if host in self.state.off:
+                return ConnectionOutcome(Health.BROKEN, f"{host} is off")
         traced = self._traced.outcome(connection)
         # Switches flood the link-local group of VRRP, so only corosync's group depends on snooping.
         is_snooped = connection.group is not None and connection.protocol == UDP
         # The path is known if the outcome is not broken, and at most a firewall rule is uncertain.
         has_path = traced.health is not Health.BROKEN and bool(traced.mtu or traced.place)
-        if not (is_snooped and has_path and self.state.setting.simulates_snooping):
+        needs_simulation = is_snooped and has_path and self.state.setting.simulates_snooping
+        if not needs_simulation:
             return traced
         simulated = self._multicast.outcome(connection)
         if simulated.health is Health.BROKEN:
@@ -159,6 +162,7 @@ class Assessment:
         return nodes
 
     def _mismatch(self, first: str, second: str) -> str:
+        """Return why the configurations of two running nodes keep them apart, or an empty string."""
         running = self.state.running
         if setting := incompatibility(running[first], running[second]):
             return f"{first} and {second} differ in their {setting}"
@@ -168,34 +172,31 @@ class Assessment:
         return ""
 
     def _is_connected(self, node: str, links: Mapping[int, Sequence[ConnectionOutcome]]) -> bool:
-        """Return whether two nodes exchange messages. Kronosnet keeps using a link that passes its pings."""
+        """Return whether a node exchanges messages with a peer, given the outcomes of each of their links."""
         if not links:
             # Nothing can be traced if an address is unresolved, and an unknown link counts as working.
             return any(_has_unknown_fault(need) for need in self._corosync)
-        knet = self.state.running[node].knet
-        priorities = {link.number: link.priority for link in knet.links}
+        config = self.state.running[node]
         data_mtu = _data_mtu(links)
-        # Kronosnet prefers the link with the highest priority, and then the one with the lowest number.
-        for number in sorted(links, key=lambda number: (-priorities.get(number, 1), number)):
+        for number in _by_preference(links, config):
             directions = links[number]
-            broken = [
-                outcome
-                for outcome in directions
-                if outcome.health is Health.BROKEN and outcome.mtu < data_mtu
-            ]
-            if not broken and len(directions) > 1:  # both directions
-                return True
+            failures = [outcome for outcome in directions if _drops_packets(outcome, size=data_mtu)]
+            if not failures:
+                has_both_directions = len(directions) > 1
+                if has_both_directions:
+                    return True
+                continue
             # A link that drops only large packets still passes its pings, so no other link takes over.
-            passes_pings = all(outcome.mtu for outcome in broken)
-            if broken and passes_pings and knet.link_mode is not LinkMode.ACTIVE:
+            passes_pings = all(failure.mtu > 0 for failure in failures)
+            if passes_pings and config.knet.link_mode is not LinkMode.ACTIVE:
                 return False
         return False
 
     @cached_property
     def catalogue(self) -> list[Need]:
         """The needs other than quorum that the user has not excluded."""
-        needs = (need for need in list_needs(self.state) if need.name not in self.state.setting.ignored)
-        return list(map(self._best_alternative, needs))
+        needs = [need for need in list_needs(self.state) if need.name not in self.state.setting.ignored]
+        return [self._best_alternative(need) for need in needs]
 
     @property
     def tracked_ports(self) -> set[tuple[str, int]]:
@@ -223,12 +224,14 @@ class Assessment:
         return {QUORUM: self._quorum(results.values()), **results}
 
     def _result(self, need: Need) -> NeedResult:
+        """Combine the outcomes of a need's connections. The worst outcome describes the whole need."""
         failing = self._failing_connections(need)
         worst_by_pair: dict[Pair, Health] = {}
         for connection in failing:
             pair = connection.sender, connection.receiver
             health = self.outcome(connection).health
-            if health.rank > worst_by_pair.get(pair, Health.HEALTHY).rank:
+            worst_so_far = worst_by_pair.get(pair, Health.HEALTHY)
+            if health.rank > worst_so_far.rank:
                 worst_by_pair[pair] = health
 
         outcomes = [*need.faults, *map(self.outcome, failing)]
@@ -268,11 +271,17 @@ class Assessment:
             if links and all(link.health is Health.UNKNOWN for link in links):
                 return replace(links[0], name=QUORUM, title="quorum", is_redundant=False, pairs={})
             return healthy
+
+        reason = membership.problem
+        if membership.consequence:
+            reason += f"; {membership.consequence}"
+        broken_links = [link for link in links if link.health is Health.BROKEN]
         return replace(
             healthy,
             health=Health.BROKEN,
-            reason="; ".join(filter(None, (membership.problem, membership.consequence))),
-            is_guess=any(link.is_guess for link in links if link.health is Health.BROKEN),
+            reason=reason,
+            is_guess=any(link.is_guess for link in broken_links),
+            # Each node counts as a pair, so that ``is_worse_than`` notices a further node without quorum.
             pairs={(node, node): Health.BROKEN for node in membership.without_quorum},
         )
 
@@ -282,12 +291,15 @@ class Assessment:
         for first, second in combinations(self.state.running, 2):
             if mismatch := self._mismatch(first, second):
                 return mismatch
-        broken = [result for result in map(self._result, self._corosync) if result.health is Health.BROKEN]
-        reasons = dict.fromkeys(f"{result.title}: {result.reason}" for result in broken)
-        if len(self.membership.partitions) > 1 and not reasons:
-            return "the nodes have no corosync link in common"
+        reasons = []
+        for need in self._corosync:
+            result = self._result(need)
+            if result.health is Health.BROKEN:
+                reasons.append(f"{result.title}: {result.reason}")
         if reasons:
-            return "; ".join(reasons)
+            return "; ".join(dict.fromkeys(reasons))
+        if len(self.membership.partitions) > 1:
+            return "the nodes have no corosync link in common"
         if self.membership.votes.is_waiting:
             return "wait_for_all withholds quorum until all nodes have joined"
         return "too few nodes are running"
@@ -300,6 +312,17 @@ def _severity(outcome: ConnectionOutcome) -> tuple[int, bool]:
 
 def _has_unknown_fault(need: Need) -> bool:
     return any(fault.health is Health.UNKNOWN for fault in need.faults)
+
+
+def _by_preference(numbers: Iterable[int], config: ClusterConfig) -> list[int]:
+    """Sort some links as kronosnet prefers them: by the highest priority, and then by the lowest number."""
+    priorities = {link.number: link.priority for link in config.knet.links}
+    return sorted(numbers, key=lambda number: (-priorities.get(number, 1), number))
+
+
+def _drops_packets(outcome: ConnectionOutcome, size: float) -> bool:
+    """Return whether a connection loses packets of a size. A broken one may still pass smaller packets."""
+    return outcome.health is Health.BROKEN and outcome.mtu < size
 
 
 def _data_mtu(links: Mapping[int, Sequence[ConnectionOutcome]]) -> float:

@@ -71,8 +71,10 @@ def list_needs(state: SiteState) -> Iterator[Need]:
     else:
         yield _management(state, nodes, name="api", title="pcsd between nodes", port=_PCSD_PORT)
     yield from _ceph(state, nodes)
-    yield from (_shared_address(state, shared) for shared in state.shared_addresses)
-    yield from (_named_flow(state, nodes, flow) for flow in state.setting.flows)
+    for shared in state.shared_addresses:
+        yield _shared_address(state, shared)
+    for flow in state.setting.flows:
+        yield _named_flow(state, nodes, flow)
 
 
 def corosync_needs(state: SiteState) -> Iterator[Need]:
@@ -111,11 +113,10 @@ def _link_needs(
 
 def _shared_links(running: Mapping[str, ClusterConfig], sender: str, receiver: str) -> list[int]:
     """Return the links to a receiver that it also uses. During a rollout, the two may run different files."""
-    receiver_config = running[receiver]
-    receiver_links = (
-        link_addresses(receiver_config, receiver).keys() & link_addresses(receiver_config, sender).keys()
-    )
-    return [number for number in link_addresses(running[sender], receiver) if number in receiver_links]
+    to_receiver = link_addresses(running[sender], receiver)
+    of_receiver = link_addresses(running[receiver], receiver)
+    back_to_sender = link_addresses(running[receiver], sender)
+    return [number for number in to_receiver if number in of_receiver and number in back_to_sender]
 
 
 def _add_link(
@@ -156,21 +157,7 @@ def _add_link(
 def _link_connections(connection: Connection, config: ClusterConfig, number: int) -> list[Connection]:
     """Return the traffic on one link in one direction, with the ports and sizes of the transport."""
     if config.transport is Transport.KNET:
-        configured_port = next((link.port for link in config.knet.links if link.number == number), None)
-        port = configured_port or _FIRST_PORT + number
-        # Without a configured size, kronosnet measures the path MTU, so unequal MTUs impair it.
-        size = config.knet.mtu or 0
-        is_fixed = bool(size)
-        return [
-            replace(
-                connection,
-                protocol=UDP,
-                port=port,
-                source_port=port,
-                size=size,
-                needs_equal_mtus=connection.needs_equal_mtus and not is_fixed,
-            )
-        ]
+        return [_knet_connection(connection, config, number)]
     source_port = config.port - 1 if config.transport is Transport.UDP else CLIENT_PORT
     size = config.net_mtu or STANDARD_MTU
     unicast = replace(
@@ -179,6 +166,24 @@ def _link_connections(connection: Connection, config: ClusterConfig, number: int
     if not config.transport.needs_multicast or config.broadcast:
         return [unicast]
     return [unicast, replace(unicast, group=_multicast_group(config))]
+
+
+def _knet_connection(connection: Connection, config: ClusterConfig, number: int) -> Connection:
+    """Return the traffic on a kronosnet link, which has the same UDP port at both ends."""
+    port = knet_port(config, number)
+    traffic = replace(connection, protocol=UDP, port=port, source_port=port)
+    if config.knet.mtu:
+        return replace(traffic, size=config.knet.mtu, needs_equal_mtus=False)
+    # Without a configured size, kronosnet measures the path MTU, so unequal MTUs impair it.
+    return traffic
+
+
+def knet_port(config: ClusterConfig, number: int) -> int:
+    """Return the UDP port of a kronosnet link. The default does not depend on the ports of other links."""
+    for link in config.knet.links:
+        if link.number == number and link.port:
+            return link.port
+    return _FIRST_PORT + number
 
 
 def _multicast_group(config: ClusterConfig) -> Address:
@@ -210,6 +215,7 @@ def _add_server(state: SiteState, need: Need, clients: Iterable[str], host: str,
 
 
 def _mesh(addresses: Mapping[str, Address], port: int, senders: Iterable[str] = ()) -> Iterator[Connection]:
+    """Yield a TCP connection from each sender to each other host. By default, all hosts are senders."""
     for sender in senders or addresses:
         for receiver, address in addresses.items():
             if sender != receiver:
@@ -218,18 +224,19 @@ def _mesh(addresses: Mapping[str, Address], port: int, senders: Iterable[str] = 
 
 def _management(state: SiteState, nodes: Sequence[str], name: str, title: str, port: int) -> Need:
     """Return the connections between the management addresses. If these are unknown, any link will do."""
+    link_counts = [len(config.knet.links) for config in state.running.values()]
     choices: list[Need] = []
-    link_count = max((len(config.knet.links) for config in state.running.values()), default=1)
-    for link_index in range(link_count):
+    for link_index in range(max(link_counts, default=1)):
         need = Need(name=name, title=title)
         addresses = {}
         for node in nodes:
-            if (address := state.management_address(node, link_index)) is None:
+            address = state.management_address(node, link_index)
+            if address is None:
                 need.faults.append(ConnectionOutcome(Health.UNKNOWN, f"the address of {node} is unknown"))
             else:
                 addresses[node] = address
         need.connections += _mesh(addresses, port)
-        if need not in choices:
+        if need not in choices:  # If all management addresses are known, every link gives the same need.
             choices.append(need)
     preferred, *alternatives = choices
     return replace(preferred, alternatives=alternatives)
@@ -274,7 +281,8 @@ def _ceph(state: SiteState, nodes: Sequence[str]) -> Iterator[Need]:
         yield _ceph_monitors(state, ceph, nodes)
     networks = {PUBLIC: ceph.public_networks, CLUSTER: ceph.cluster_networks}
     for kind, subnets in networks.items():
-        if not subnets or (kind == CLUSTER and subnets == ceph.public_networks):
+        repeats_public_network = kind == CLUSTER and subnets == ceph.public_networks
+        if not subnets or repeats_public_network:
             continue
         need = Need(name=f"ceph-{kind}", title=f"Ceph {kind} network {subnets[0]}")
         # A node without files may use the network too.
@@ -292,7 +300,8 @@ def _ceph_monitors(state: SiteState, ceph: CephConfig, nodes: Sequence[str]) -> 
     """Return the connections to the monitors in ceph.conf, and to those that remain in the monitor map."""
     need = Need(name="ceph-monitors", title="access to the Ceph monitors")
     # If no node is known to be in the public network, all nodes are taken as clients.
-    clients = [node for node in nodes if node in state.setting.ceph_nodes[PUBLIC]] or nodes
+    in_public_network = [node for node in nodes if node in state.setting.ceph_nodes[PUBLIC]]
+    clients = in_public_network or nodes
     configured_ports = dict(ceph.monitors)
     ports_by_monitor = dict(state.monitor_map) | configured_ports
     for address, ports in ports_by_monitor.items():
@@ -332,7 +341,9 @@ def _shared_address(state: SiteState, shared: SharedAddress) -> Need:
 def _named_flow(state: SiteState, nodes: Sequence[str], flow: NamedFlow) -> Need:
     """Return the connections of a flow that the user has named, to a server or between the nodes."""
     need = Need(name=flow.text, title=f"flow {flow.text}")
-    senders = [node for node in nodes if node in flow.senders or not flow.senders]
+    senders = nodes
+    if flow.senders:
+        senders = [node for node in nodes if node in flow.senders]
     if not senders:
         return need
     if flow.is_mesh:

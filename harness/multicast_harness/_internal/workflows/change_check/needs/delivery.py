@@ -26,6 +26,7 @@ from multicast_harness._internal.workflows.change_check.needs.switching import (
     ActivePort,
     Switching,
     VlanSegment,
+    outer_tag,
 )
 
 CLIENT_PORT = 49152
@@ -139,7 +140,7 @@ class Tracer:
         self._hosts, self._switching, self._firewall = hosts, switching, firewall
         self._owners: dict[Address, list[Host]] = {}
         for host in hosts.values():
-            for address in {own.value.ip for own in host.addresses}:
+            for address in {entry.value.ip for entry in host.addresses}:
                 self._owners.setdefault(address, []).append(host)
         self._paths: dict[tuple[str, str, Address, Address | None], _Path | ConnectionOutcome] = {}
 
@@ -151,12 +152,13 @@ class Tracer:
             return failure.outcome
 
     def _evaluate(self, connection: Connection) -> ConnectionOutcome:
+        """Like ``evaluate``, but raise _Undeliverable if even a small packet does not arrive."""
         sender, receiver = connection.sender, connection.receiver
         forward_path = self._path(sender, receiver, connection.destination, connection.source)
         return_path = self._path(receiver, sender, forward_path.source, connection.destination)
         request = _first_packet(connection, forward_path.source)
         _check_access_lists(forward_path, request)
-        if connection.group is not None:
+        if connection.group is not None:  # Multicast gets no reply.
             self._check_firewalls(sender, receiver, forward_path, [request])
             return _size_outcome(connection, forward_path)
 
@@ -172,12 +174,19 @@ class Tracer:
             self._check_firewalls(receiver, sender, return_path, [reply])
 
         forward, backward = _size_outcome(connection, forward_path), _size_outcome(connection, return_path)
-        outcome = backward if backward.health.rank > forward.health.rank else forward
-        if is_symmetric and (firewall := self._firewall(receiver)) is not None:
-            _, arrival_interface = forward_path.interfaces
-            decision = firewall.decide(Direction.IN, replace(request, interface=arrival_interface))
-            return replace(outcome, needs_tracking=decision.passes is False)
-        return outcome
+        worse = backward if backward.health.rank > forward.health.rank else forward
+        if is_symmetric and self._drops_request(receiver, forward_path, request):
+            return replace(worse, needs_tracking=True)
+        return worse
+
+    def _drops_request(self, receiver: str, path: _Path, request: Packet) -> bool:
+        """Return whether the firewall of a receiver certainly drops a packet that opens a connection."""
+        firewall = self._firewall(receiver)
+        if firewall is None:
+            return False
+        _, arrival_interface = path.interfaces
+        decision = firewall.decide(Direction.IN, replace(request, interface=arrival_interface))
+        return decision.passes is False
 
     def _check_firewalls(self, sender: str, receiver: str, path: _Path, packets: Sequence[Packet]) -> None:
         """Require that the sender passes the first packet, and the receiver passes any of the packets."""
@@ -207,6 +216,7 @@ class Tracer:
     # --- layer 3 --------------------------------------------------------------------------------------------
 
     def _path(self, sender: str, receiver: str, destination: Address, source: Address | None) -> _Path:
+        """Like ``_route``, but cache the path or the failure."""
         key = sender, receiver, destination, source
         if key not in self._paths:
             try:
@@ -229,40 +239,46 @@ class Tracer:
         if hop is None:
             health = Health.UNKNOWN if sender.has_unknown_address else Health.BROKEN
             raise _Undeliverable(f"{sender.name} has no route to {destination}", health=health)
-        # The next hop is the receiver itself, or else the first host that has the gateway's address.
-        candidates = [receiver] if hop.address == destination else self._owners.get(hop.address, [])
-        target = candidates[0] if candidates else None
-        target_address = target.find(hop.address) if target else None
-        if target is None or target_address is None or not (target is receiver or target.is_router):
+        next_host = receiver if hop.address == destination else self._gateway(hop.address, receiver)
+        if next_host is None:
             reason = f"{sender.name} routes {destination} through {hop.address}, whose routes are unknown"
             raise _Undeliverable(reason, health=Health.UNKNOWN)
-        in_interface = (
-            self._arrival_interface(sender, hop.interface, target, hop.address) or target_address.interface
-        )
-        path = self._cross(sender, hop.interface, target, in_interface, source or hop.source)
-        if target is receiver:
+
+        in_interface = self._arrival_interface(sender, hop.interface, next_host, hop.address)
+        path = self._cross(sender, hop.interface, next_host, in_interface, source or hop.source)
+        if next_host is receiver:
             return path
-        return _joined(to_router=path, from_router=self._route(target, receiver, destination, source=None))
+        from_router = self._route(next_host, receiver, destination, source=None)
+        return _joined(to_router=path, from_router=from_router)
+
+    def _gateway(self, address: Address, receiver: Host) -> Host | None:
+        """Return the first host with a gateway's address if it is the receiver or the router, or None."""
+        owners = self._owners.get(address)
+        if not owners:
+            return None
+        gateway = owners[0]
+        if gateway is receiver or gateway.is_router:
+            return gateway
+        return None
 
     def _arrival_interface(self, sender: Host, out_interface: str, receiver: Host, address: Address) -> str:
-        """Return the interface with an address at the far end of a direct cable, or an empty string.
+        """Return the interface on which a receiver gets the packets for one of its addresses.
 
         A host in a routed mesh has the same address on each of its cards, so only the cable identifies it.
         """
-        far_cards: set[Card | None] = set()
-        for uplink_path in sender.exits[out_interface]:
-            far_cards.update(
-                self._direct_cables.get(Card(sender.name, card)) for card in uplink_path.uplink.cards
-            )
-        for own_address in receiver.addresses:
-            if own_address.value.ip != address:
-                continue
-            for uplink_path in receiver.exits[own_address.interface]:
-                if any(Card(receiver.name, card) in far_cards for card in uplink_path.uplink.cards):
-                    return own_address.interface
-        return ""
+        interfaces = [entry.interface for entry in receiver.addresses if entry.value.ip == address]
+        far_cards = self._far_cards(sender, out_interface)
+        for interface in interfaces:
+            if any(card in far_cards for card in _cards_below(receiver, interface)):
+                return interface
+        return interfaces[0]
+
+    def _far_cards(self, host: Host, interface: str) -> list[Card | None]:
+        """Return the far end of each card below an interface, or None for a card without a direct cable."""
+        return [self._direct_cables.get(card) for card in _cards_below(host, interface)]
 
     def _require_address(self, host: Host, address: Address) -> None:
+        """Require that a host has an address, and that no other device has it too."""
         owners = self._owners.get(address, [])
         if host not in owners:
             health = Health.UNKNOWN if host.has_unknown_address else Health.BROKEN
@@ -270,10 +286,12 @@ class Tracer:
                 f"no active interface of {host.name} has the address {address}", health=health
             )
         # A stand-in has its old and its new addresses at the same time.
-        others = [other.name for other in owners if other is not host and other.configuration]
-        others += self._switching.address_owners.get(address, ())
-        if others and host.configuration:
-            raise _Undeliverable(f"{host.name} and {others[0]} both have the address {address}")
+        if host.configuration is None:
+            return
+        other_owners = [owner.name for owner in owners if owner is not host and owner.configuration]
+        other_owners += self._switching.address_owners.get(address, ())
+        if other_owners:
+            raise _Undeliverable(f"{host.name} and {other_owners[0]} both have the address {address}")
 
     # --- layer 2 --------------------------------------------------------------------------------------------
 
@@ -286,7 +304,8 @@ class Tracer:
         for start, end in product(starts, ends):
             between = self._switching.path(start.segment, end.segment)
             # The switches see only the outer tag, so any inner tags must be equal.
-            if between is None or start.exit.tags[1:] != end.exit.tags[1:]:
+            has_same_inner_tags = start.exit.tags[1:] == end.exit.tags[1:]
+            if between is None or not has_same_inner_tags:
                 continue
             ports = (start.port, *between, end.port)
             limits = (
@@ -326,11 +345,7 @@ class Tracer:
 
     def _check_direct_cables(self, sender: Host, interface: str, receiver: Host) -> None:
         """Require that an interface in a mesh leads to the receiver, or to a host that bridges the mesh."""
-        far_cards: list[Card | None] = []
-        for uplink_path in sender.exits[interface]:
-            far_cards += (
-                self._direct_cables.get(Card(sender.name, card)) for card in uplink_path.uplink.cards
-            )
+        far_cards = self._far_cards(sender, interface)
         peer_hosts = [far_card.host for far_card in far_cards if far_card is not None]
         has_only_direct_cables = bool(peer_hosts) and len(peer_hosts) == len(far_cards)
         if not has_only_direct_cables or receiver.name in peer_hosts or sender.meshed_bridges:
@@ -347,41 +362,64 @@ class Tracer:
         # If no uplink works, the failure of the last uplink is reported.
         failure = _Undeliverable(f"{interface} of {host.name} leads to no network card")
         for uplink_path in host.exits[interface]:
-            if any(host.tracer.interfaces[name].kind in TUNNELS for name in uplink_path.layers):
-                failure = _Undeliverable(f"{interface} of {host.name} uses a tunnel", health=Health.UNKNOWN)
-            elif carriers := self._switching.carriers(host.name, uplink_path.uplink):
-                _, port = carriers[0]  # the active card
-                if (vlan := port.vlan(_outer_tag(uplink_path))) is not None:
-                    entries.append(
-                        _Entry(exit=uplink_path, port=port, segment=VlanSegment(port.switch, vlan))
-                    )
-                failure = _Undeliverable(_rejection(host.name, uplink_path, port), is_guess=port.is_guess)
+            result = self._entry(host, interface, uplink_path)
+            if isinstance(result, _Undeliverable):
+                failure = result
             else:
-                card = Card(host.name, uplink_path.uplink.cards[0])
-                failure = _Undeliverable(f"{card.name} of {host.name} is down: {self._switching.dark[card]}")
+                entries.append(result)
         if not entries:
             raise failure
         return entries
 
-    def _weakness(self, host: str, way: Exit, active_segment: VlanSegment) -> str:
+    def _entry(self, host: Host, interface: str, uplink_path: Exit) -> _Entry | _Undeliverable:
+        """Return the place at which the frames on one uplink enter the switches, or why they do not."""
+        uses_tunnel = any(host.tracer.interfaces[name].kind in TUNNELS for name in uplink_path.layers)
+        if uses_tunnel:
+            return _Undeliverable(f"{interface} of {host.name} uses a tunnel", health=Health.UNKNOWN)
+        carriers = self._switching.carriers(host.name, uplink_path.uplink)
+        if not carriers:
+            card = Card(host.name, uplink_path.uplink.cards[0])
+            return _Undeliverable(f"{card.name} of {host.name} is down: {self._switching.dark[card]}")
+        _, port = carriers[0]  # the active card
+        vlan = port.vlan(outer_tag(uplink_path))
+        if vlan is None:
+            return _Undeliverable(_rejection(host.name, uplink_path, port), is_guess=port.is_guess)
+        return _Entry(exit=uplink_path, port=port, segment=VlanSegment(port.switch, vlan))
+
+    def _weakness(self, host: str, uplink_path: Exit, active_segment: VlanSegment) -> str:
         """Describe a member of a bond that could not take over, or return an empty string."""
-        port_by_card = dict(self._switching.carriers(host, way.uplink))
-        active_port = next(iter(port_by_card.values()))
-        for card in (Card(host, name) for name in way.uplink.cards):
+        uplink = uplink_path.uplink
+        carriers = self._switching.carriers(host, uplink)
+        _, active_port = carriers[0]
+        port_by_card = dict(carriers)
+        for name in uplink.cards:
+            card = Card(host, name)
             if card not in port_by_card:
-                return f"{card.name} of {host} is down: {self._switching.dark[card]}"
+                return f"{name} of {host} is down: {self._switching.dark[card]}"
             port = port_by_card[card]
-            vlan = port.vlan(_outer_tag(way))
-            if vlan is None or self._switching.path(active_segment, VlanSegment(port.switch, vlan)) is None:
-                return (
-                    f"{card.name} of {host} cannot take over: "
-                    f"{port.title} does not reach VLAN {active_segment.vlan}"
-                )
-            if way.uplink.bundling is Bundling.LACP and port.key != active_port.key and not port.is_guess:
-                return f"{way.uplink.name} of {host} does not use {card.name}: {port.title} is not in its LAG"
-            if port.mtu < min(active_port.mtu, way.mtu):
-                return f"{card.name} of {host} cannot take over: {port.title} has an MTU of {port.mtu}"
+            if not self._reaches(port, outer_tag(uplink_path), active_segment):
+                problem = f"{port.title} does not reach VLAN {active_segment.vlan}"
+                return f"{name} of {host} cannot take over: {problem}"
+            is_outside_lag = port.key != active_port.key and not port.is_guess
+            if uplink.bundling is Bundling.LACP and is_outside_lag:
+                return f"{uplink.name} of {host} does not use {name}: {port.title} is not in its LAG"
+            if port.mtu < min(active_port.mtu, uplink_path.mtu):
+                return f"{name} of {host} cannot take over: {port.title} has an MTU of {port.mtu}"
         return ""
+
+    def _reaches(self, port: ActivePort, tag: int | None, segment: VlanSegment) -> bool:
+        """Return whether the frames that enter a port with a tag are in the broadcast domain of a segment."""
+        vlan = port.vlan(tag)
+        if vlan is None:
+            return False
+        return self._switching.path(segment, VlanSegment(port.switch, vlan)) is not None
+
+
+def _cards_below(host: Host, interface: str) -> Iterator[Card]:
+    """Yield the network cards through which the frames of an interface leave a host."""
+    for uplink_path in host.exits[interface]:
+        for name in uplink_path.uplink.cards:
+            yield Card(host.name, name)
 
 
 def _joined(to_router: _Path, from_router: _Path) -> _Path:
@@ -426,23 +464,21 @@ def _reply_to(request: Packet) -> Packet:
     )
 
 
-def _outer_tag(way: Exit) -> int | None:
-    return way.tags[0] if way.tags else None
-
-
-def _rejection(host: str, way: Exit, port: ActivePort) -> str:
-    vlan = _outer_tag(way)
+def _rejection(host: str, uplink_path: Exit, port: ActivePort) -> str:
+    """Explain why a switch port drops the frames of a host's uplink."""
+    if port.fault:
+        return port.fault
+    vlan = outer_tag(uplink_path)
     frames = f"VLAN {vlan} with a tag" if vlan else "untagged frames in an active VLAN"
     place = f" ({port.location})" if port.location else ""
-    return (
-        port.fault
-        or f"{port.title}{place} does not forward {frames}, as {way.uplink.name} of {host} requires"
-    )
+    return f"{port.title}{place} does not forward {frames}, as {uplink_path.uplink.name} of {host} requires"
 
 
 def _describe_place(host: str, interface: str, port: ActivePort, segment: VlanSegment) -> str:
-    place = ", ".join(filter(None, (port.title, port.location)))
-    if port.is_guess and not port.location and segment.vlan == port.untagged:
+    """Describe the port and the VLAN of an interface. The untagged VLAN of an unknown port is not named."""
+    place = f"{port.title}, {port.location}" if port.location else port.title
+    is_port_unknown = port.is_guess and not port.location
+    if is_port_unknown and segment.vlan == port.untagged:
         return f"{interface} of {host} is untagged on {place}"
     return f"{interface} of {host} is in VLAN {segment.vlan} ({place})"
 
@@ -457,11 +493,14 @@ def _describe(packet: Packet) -> str:
 
 
 def _check_access_lists(path: _Path, packet: Packet) -> None:
+    """Require that neither an access list nor port protection drops a packet on its path."""
     for ingress, egress in _hops(path.ports):
         if ingress.is_protected and egress.is_protected:
             raise _Undeliverable(f"{ingress.title} and {egress.title} are both protected ports")
         for port, acl in ((ingress, ingress.acl_in), (egress, egress.acl_out)):
-            if acl is not None and packet.version == 4 and denies(acl.entries, _packet_set(packet)):
+            if acl is None or packet.version != 4:
+                continue
+            if denies(acl.entries, _packet_set(packet)):
                 reason = f"the access list {acl.name} of {port.title} denies {_describe(packet)}"
                 raise _Undeliverable(reason, is_guess=port.is_guess)
 
@@ -472,6 +511,7 @@ def _hops(ports: Sequence[ActivePort]) -> Iterator[tuple[ActivePort, ActivePort]
 
 
 def _packet_set(packet: Packet) -> dict[Field, tuple[int, int]]:
+    """Return the header fields of a packet as ranges that each contain one value."""
     values = {
         Field.PROTOCOL: packet.protocol,
         Field.SOURCE: int(packet.source),
@@ -487,7 +527,8 @@ def _size_outcome(connection: Connection, path: _Path) -> ConnectionOutcome:
     sender_mtu, sender = path.limits[0]
     receiver_mtu, receiver = path.limits[-1]
     # Without a fixed size, the connection uses the largest size on which both ends agree.
-    size = min(sender_mtu, connection.size or receiver_mtu)
+    requested_size = connection.size or receiver_mtu
+    size = min(sender_mtu, requested_size)
     # Of several places with the smallest MTU, the place nearest to the receiver is reported.
     mtu, place = min(reversed(path.limits), key=lambda limit: limit[0])
     if mtu < size:

@@ -43,7 +43,8 @@ class Membership:
     @property
     def is_split_brain(self) -> bool:
         """Whether several partitions have quorum."""
-        return sum(not self.quorate.isdisjoint(members) for members in self.partitions) > 1
+        with_quorum = [members for members in self.partitions if self.quorate.intersection(members)]
+        return len(with_quorum) > 1
 
     @property
     def problem(self) -> str:
@@ -55,7 +56,8 @@ class Membership:
             return "all nodes lose quorum"
         if not outside:
             return "the cluster splits into parts that all have quorum"
-        return f"{join_names(outside)} {'are' if len(outside) > 1 else 'is'} cut off and without quorum"
+        verb = "are" if len(outside) > 1 else "is"
+        return f"{join_names(outside)} {verb} cut off and without quorum"
 
     @property
     def consequence(self) -> str:
@@ -63,20 +65,20 @@ class Membership:
         return f"{join_names(self.fenced)} would be fenced" if self.fenced else ""
 
 
-def incompatibility(own: ClusterConfig, other: ClusterConfig) -> str:
+def incompatibility(first: ClusterConfig, second: ClusterConfig) -> str:
     """Return the setting that keeps nodes with two configurations apart, or an empty string."""
     settings: dict[str, tuple[object, object]] = {
-        "transport": (own.transport, other.transport),
-        "encryption": ((own.knet.cipher, own.knet.hash), (other.knet.cipher, other.knet.hash)),
+        "transport": (first.transport, second.transport),
+        "encryption": ((first.knet.cipher, first.knet.hash), (second.knet.cipher, second.knet.hash)),
     }
-    if own.program is Program.CMAN:  # Corosync does not compare the names, even if it encrypts.
-        settings["cluster name"] = own.name, other.name
-    if own.transport is not Transport.KNET:
-        settings["port"] = own.port, other.port
-    if own.transport.needs_multicast:
-        settings["multicast group"] = own.group, other.group
-    for name, (own_value, other_value) in settings.items():
-        if own_value != other_value:
+    if first.program is Program.CMAN:  # Corosync does not compare the names, even if it encrypts.
+        settings["cluster name"] = first.name, second.name
+    if first.transport is not Transport.KNET:
+        settings["port"] = first.port, second.port
+    if first.transport.needs_multicast:
+        settings["multicast group"] = first.group, second.group
+    for name, (first_value, second_value) in settings.items():
+        if first_value != second_value:
             return name
     return ""
 
@@ -100,16 +102,19 @@ def derive_membership(
     else:
         votes = previous.votes
     votes = votes.advance(_rings(state, partitions, with_device))
-    quorate = votes.quorate
-    membership = Membership(partitions=tuple(partitions), quorate=quorate, fenced=(), votes=votes)
-
-    policy = state.setting.policy if state.can_fence else ""
-    # Pacemaker's quorate partitions race to fence each other, and a partition without quorum fences no node.
-    if not policy or (policy == "pacemaker" and not quorate):
+    membership = Membership(partitions=tuple(partitions), quorate=votes.quorate, fenced=(), votes=votes)
+    if not state.setting.policy or not state.can_fence:
         return membership
-    if membership.is_split_brain and policy != "proxmox":
-        return replace(membership, fenced=tuple(running))
-    return replace(membership, fenced=tuple(node for node in running if node not in quorate))
+    return replace(membership, fenced=_fenced_nodes(membership, running, state.setting.policy))
+
+
+def _fenced_nodes(membership: Membership, running: Sequence[str], policy: str) -> tuple[str, ...]:
+    """Return the running nodes that a fencing policy may reset."""
+    if policy == "pacemaker" and not membership.quorate:
+        return ()  # A partition without quorum fences no node.
+    if policy != "proxmox" and membership.is_split_brain:
+        return tuple(running)  # Pacemaker's quorate partitions race to fence each other.
+    return tuple(node for node in running if node not in membership.quorate)
 
 
 def _partitions(state: SiteState, pairs: Collection[tuple[str, str]]) -> list[tuple[str, ...]]:
@@ -117,7 +122,11 @@ def _partitions(state: SiteState, pairs: Collection[tuple[str, str]]) -> list[tu
     graph: nx.Graph[str] = nx.Graph(list(pairs))
     graph.add_nodes_from(state.running)
     order = {node: index for index, node in enumerate(state.setting.nodes)}
-    partitions = [tuple(sorted(members, key=order.__getitem__)) for members in _cliques(graph, order)]
+    partitions = []
+    for clique in _cliques(graph, order):
+        in_order = sorted(clique, key=lambda node: order[node])
+        partitions.append(tuple(in_order))
+    # Of two rings of the same size, the ring with the earlier first node comes first.
     partitions.sort(key=lambda members: (-len(members), order[members[0]]))
     return partitions
 
@@ -126,25 +135,30 @@ def _cliques(graph: nx.Graph[str], order: Mapping[str, int]) -> Iterator[set[str
     """Split the nodes into groups in which all pairs are connected, because a ring needs every pair."""
     remaining = set(graph)
     while remaining:
-        # Remove the node with the fewest peers, or the last of several, until all pairs are connected.
-        members = set(remaining)
-        while True:
-            degrees = {node: len(members.intersection(graph[node])) for node in members}
-            weakest = min(members, key=lambda node: (degrees[node], -order[node]))
-            if degrees[weakest] == len(members) - 1:
-                break
-            members.remove(weakest)
-        remaining -= members
-        yield members
+        clique = _reduce_to_clique(remaining, graph, order)
+        remaining -= clique
+        yield clique
+
+
+def _reduce_to_clique(nodes: set[str], graph: nx.Graph[str], order: Mapping[str, int]) -> set[str]:
+    """Leave out the node with the fewest peers, or the last of several, until all pairs are connected."""
+    members = set(nodes)
+    while True:
+        peer_counts = {node: len(members.intersection(graph[node])) for node in members}
+        fewest_peers = min(peer_counts.values())
+        if fewest_peers == len(members) - 1:
+            return members
+        least_connected = [node for node in members if peer_counts[node] == fewest_peers]
+        members.remove(max(least_connected, key=lambda node: order[node]))
 
 
 def _rings(state: SiteState, partitions: Sequence[Sequence[str]], with_device: Collection[str]) -> Rings:
     """Describe the members of each partition for the quorum services."""
     # Most nodes share one configuration object, which is converted only once.
-    configs_by_id = {id(config): config for config in state.running.values()}
-    quorum_configs = {
-        key: _quorum_config(config, state.setting.nodes) for key, config in configs_by_id.items()
-    }
+    quorum_configs: dict[int, QuorumConfig] = {}
+    for config in state.running.values():
+        if id(config) not in quorum_configs:
+            quorum_configs[id(config)] = _quorum_config(config, state.setting.nodes)
     rings = []
     for members in partitions:
         voters = []
@@ -169,9 +183,15 @@ def _rings(state: SiteState, partitions: Sequence[Sequence[str]], with_device: C
 def _quorum_config(config: ClusterConfig, all_nodes: Sequence[str]) -> QuorumConfig:
     """Return the quorum settings of a file. A node without an ID is numbered by its place in the site."""
     entries = cluster_nodes(config)
+    node_ids = []
+    for name, entry in entries.items():
+        if entry.node_id:
+            node_ids.append(entry.node_id)
+        else:
+            node_ids.append(all_nodes.index(name) + 1)
     return convert_options(
         replace(config.quorum, expected_votes=config.expected_votes),
-        node_ids=tuple(entry.node_id or all_nodes.index(name) + 1 for name, entry in entries.items()),
+        node_ids=tuple(node_ids),
         votes=tuple(entry.votes for entry in entries.values()),
         two_node=config.two_node,
     )

@@ -32,12 +32,12 @@ class MembershipFilter:
 
 
 def membership_filter(
-    node: str, firewall: NodeFirewall, own: OwnAddress, group: Address, query_sources: Sequence[Address]
+    node: str, firewall: NodeFirewall, address: OwnAddress, group: Address, query_sources: Sequence[Address]
 ) -> MembershipFilter | None:
     """Evaluate the queries from some sources and the reports for a group. Return None if all of them pass."""
     commands = []
     drops: list[tuple[Direction, Decision]] = []
-    for direction, packet in _messages(own, group, query_sources):
+    for direction, packet in _messages(address, group, query_sources):
         decision = firewall.decide(direction, packet)
         if not decision.passes:
             commands.append(_drop_command(direction, packet))
@@ -64,18 +64,18 @@ def membership_filter(
 
 
 def _messages(
-    own: OwnAddress, group: Address, query_sources: Sequence[Address]
+    address: OwnAddress, group: Address, query_sources: Sequence[Address]
 ) -> Iterator[tuple[Direction, Packet]]:
     """Yield a general query from each source, and a report of each protocol version."""
     reports: dict[int, Address]
     if group.version == 4:
         query = Packet(
             protocol=IGMP,
-            source=own.value.ip,
+            source=address.value.ip,
             destination=IPv4Address("224.0.0.1"),
             message_type=_IGMP_QUERY,
             size=_IGMP_SIZE,
-            interface=own.interface,
+            interface=address.interface,
         )
         reports = {_IGMPV2_REPORT: group, _IGMPV3_REPORT: IPv4Address("224.0.0.22")}
     else:
@@ -85,7 +85,7 @@ def _messages(
             destination=IPv6Address("ff02::1"),
             message_type=_MLD_QUERY,
             size=_MLD_SIZE,
-            interface=own.interface,
+            interface=address.interface,
             hop_by_hop=True,
         )
         reports = {_MLDV1_REPORT: group, _MLDV2_REPORT: IPv6Address("ff02::16")}

@@ -98,26 +98,35 @@ class MulticastDelivery:
     def outcome(self, connection: Connection) -> ConnectionOutcome:
         """Return the effect of snooping on a multicast connection whose path works."""
         outcome, onset_s = self._lasting_outcome(connection)
-        state = self._state
-        if outcome.health is not Health.BROKEN or state.lasts_s is None or state.previous is None:
+        restart_s = self._state.lasts_s
+        if outcome.health is not Health.BROKEN or restart_s is None:
             return outcome
 
         # While a querier restarts, the memberships from its last query are still valid.
-        if self._previous_delivery is None:  # It is created on demand, and keeps its simulations.
-            self._previous_delivery = MulticastDelivery(state.previous)
-        result = self._previous_delivery._result(connection)
-        if result is None:
-            return outcome
-        earlier_outcome, _ = self._previous_delivery._lasting_outcome(connection)
-        if earlier_outcome.health is not Health.HEALTHY:
+        query_interval_s = self._previous_query_interval_s(connection)
+        if query_interval_s is None:
             return outcome
         # The last query may be a whole interval old when the restart begins.
-        deadline_s = onset_s - result.unfiltered.query_interval_s - _RECOVERY_S
-        if deadline_s < state.lasts_s:
+        deadline_s = onset_s - query_interval_s - _RECOVERY_S
+        if deadline_s < restart_s:
             return outcome
         return ConnectionOutcome(
             Health.DEGRADED, f"multicast is lost unless the restart ends within {deadline_s:.0f} s"
         )
+
+    def _previous_query_interval_s(self, connection: Connection) -> float | None:
+        """Return the query interval in the previous state, or None unless the connection worked there."""
+        if self._state.previous is None:
+            return None
+        if self._previous_delivery is None:  # It is created on demand, and keeps its simulations.
+            self._previous_delivery = MulticastDelivery(self._state.previous)
+        result = self._previous_delivery._result(connection)
+        if result is None:
+            return None
+        outcome, _ = self._previous_delivery._lasting_outcome(connection)
+        if outcome.health is not Health.HEALTHY:
+            return None
+        return result.unfiltered.query_interval_s
 
     def _lasting_outcome(self, connection: Connection) -> tuple[ConnectionOutcome, float]:
         """Return the outcome if the state lasts, and the time at which a loss begins."""
@@ -136,8 +145,10 @@ class MulticastDelivery:
         token_s = self._state.files[receiver].token_s
         loss = result.unfiltered.losses.get(pair)
         if loss is not None and loss.breaks_cluster(token_s):
-            clauses = (result.unfiltered.explanation, describe_unknown_querier(self._state, result.members))
-            return ConnectionOutcome(Health.BROKEN, "; ".join(filter(None, clauses))), loss.at_s
+            reason = result.unfiltered.explanation
+            if hint := describe_unknown_querier(self._state, result.members):
+                reason += f"; {hint}"
+            return ConnectionOutcome(Health.BROKEN, reason), loss.at_s
         loss = result.filtered.losses.get(pair)
         if loss is not None and loss.breaks_cluster(token_s):
             # Only the firewalls cause this loss. The receiver's filter is cited, or else the first one.
@@ -147,10 +158,10 @@ class MulticastDelivery:
             return ConnectionOutcome(health, reason, place=cause.place), loss.at_s
         return self._doubt_about_ports(receiver, result.members[receiver]), 0.0
 
-    def _doubt_about_ports(self, node: str, own: OwnAddress) -> ConnectionOutcome:
+    def _doubt_about_ports(self, node: str, address: OwnAddress) -> ConnectionOutcome:
         """Return an unknown outcome if a node is on the stand-in switch, although the input has switches."""
         state = self._state
-        for path in state.hosts[node].exits[own.interface]:
+        for path in state.hosts[node].exits[address.interface]:
             ports = [port for _, port in state.switching.carriers(node, path.uplink)]
             if state.switches and any(port.switch == STAND_IN for port in ports):
                 reason = f"the switch port of {node} is unknown; describe the ports, or add a neighbour table"
@@ -195,6 +206,7 @@ class MulticastDelivery:
             if host_filter is not None:
                 filters[name] = host_filter
         firewalls = tuple((name, filters[name].commands) for name in filters)
+        # Without any filter, the trial is unchanged and its result comes from the cache.
         filtered = _simulate(trial._replace(firewalls=firewalls))
         return _SubnetResult(members=members, unfiltered=unfiltered, filtered=filtered, filters=filters)
 
@@ -210,8 +222,11 @@ class MulticastDelivery:
             host = state.powered_hosts.get(node)
             if config is None or host is None:
                 continue
-            address = next(iter(link_addresses(config, node).values()), None)
-            configured = None if address is None else host.find(address)
+            addresses = list(link_addresses(config, node).values())
+            address = addresses[0] if addresses else None  # Multicast is evaluated on the first ring.
+            if address is None:
+                continue
+            configured = host.find(address)
             if configured is None or configured.value.ip not in subnet:
                 continue
             # A scenario cannot contain an address twice. The tracer reports the conflict.
@@ -223,6 +238,7 @@ class MulticastDelivery:
 
 @lru_cache(maxsize=128)
 def _simulate(trial: _Trial) -> _Delivery:
+    """Simulate a network for an hour. A failure of the simulation is returned in ``error``."""
     try:
         plan = _plan(trial)
     except ScenarioError as error:
@@ -232,7 +248,12 @@ def _simulate(trial: _Trial) -> _Delivery:
         raise KeyboardInterrupt
     if prediction.outcome.error is not None:
         return _Delivery(error=str(prediction.outcome.error))
+    # An explanation is slow, and a loss that only the firewalls cause needs none.
+    return _summarise(plan, prediction, explains_losses=not trial.firewalls)
 
+
+def _summarise(plan: Plan, prediction: Prediction, *, explains_losses: bool) -> _Delivery:
+    """Return the losses that snooping causes in a simulation, and the properties of its queriers."""
     measured = measure_delivery(prediction)
     losses = {}
     for pair, loss in measured.losses.items():
@@ -246,8 +267,7 @@ def _simulate(trial: _Trial) -> _Delivery:
     return _Delivery(
         losses=losses,
         unconnected=frozenset(measured.unicast_losses),
-        # An explanation is slow, and a loss that only the firewalls cause needs none.
-        explanation=_explain(prediction, losses) if losses and not trial.firewalls else "",
+        explanation=_explain(prediction, losses) if losses and explains_losses else "",
         query_sources=tuple(dict.fromkeys(querier.address for querier in queriers)),
         query_interval_s=max((querier.query_interval_s for querier in queriers), default=0.0),
     )

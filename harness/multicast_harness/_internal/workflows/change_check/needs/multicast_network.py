@@ -20,7 +20,7 @@ from multicast_harness._internal.site.devices import State
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
 from multicast_harness._internal.workflows.change_check.needs.state import SiteState
-from multicast_harness._internal.workflows.change_check.needs.switching import ActivePort, Outage
+from multicast_harness._internal.workflows.change_check.needs.switching import ActivePort, Outage, outer_tag
 
 _BOND_MODES = {Bundling.LACP: "802.3ad", Bundling.STATIC: "balance-xor"}
 
@@ -35,8 +35,8 @@ def describe_network(
     """
     powered = {name: switch for name, switch in state.switches.items() if name not in state.off}
     writer = _NetworkWriter(replace(state, switches=powered, outage=Outage()))
-    for name, own in members.items():
-        writer.add_member(state.hosts[name], own)
+    for name, own_address in members.items():
+        writer.add_member(state.hosts[name], own_address)
     for host in state.powered_hosts.values():
         writer.add_queriers(host)
     return writer.finish(subnet)
@@ -49,19 +49,18 @@ class _NetworkWriter:
         self._nodes: dict[str, object] = {}
         self._used_uplinks: set[tuple[str, str]] = set()
 
-    def add_member(self, host: Host, own: OwnAddress) -> None:
+    def add_member(self, host: Host, own_address: OwnAddress) -> None:
         """Add a host through the first of its uplinks that a switch port accepts."""
-        for path in host.exits[own.interface]:
-            outer_tag = path.tags[0] if path.tags else None
-            node = self._attach(host, path.uplink, outer_tag)
+        for path in host.exits[own_address.interface]:
+            node = self._attach(host, path.uplink, outer_tag(path))
             if node is not None:
-                self._add_node(host, own, node)
+                self._add_node(host, own_address, node)
                 return
 
-    def _add_node(self, host: Host, own: OwnAddress, node: DraftNode) -> None:
+    def _add_node(self, host: Host, own_address: OwnAddress, node: DraftNode) -> None:
         """Add an attached node to the network, behind the bridge of its host if there is one."""
-        address = str(own.value.ip)
-        is_ipv4 = own.value.version == 4
+        address = str(own_address.value.ip)
+        is_ipv4 = own_address.value.version == 4
         if is_ipv4:
             node = replace(node, address=address)
         # A Linux bridge between the address and the card may snoop, so it becomes a switch.
@@ -118,11 +117,11 @@ class _NetworkWriter:
         # Unless the switch aggregates the links, a bond sends and receives multicast on its active card.
         if active_port.bundling is Bundling.NONE or uplink.bundling is Bundling.NONE:
             return node
-        return replace(
-            node, bond={"mode": _BOND_MODES[active_port.bundling], "on": self._bond_ends(host, active_port)}
-        )
+        ends = self._bond_ends(host, active_port)
+        return replace(node, bond={"mode": _BOND_MODES[active_port.bundling], "on": ends})
 
     def _bond_ends(self, host: Host, active: ActivePort) -> tuple[str, ...]:
+        """Return ``switch:port`` for each link of a host's bond to a LAG."""
         cards: list[Card] = [card for card in active.cards if card.host == host.name]
         ends = tuple(self._network.ports[card] for card in cards)
         if len(ends) > 1:
@@ -131,7 +130,8 @@ class _NetworkWriter:
         switch, _, port = ends[0].partition(":")
         for name, entry in self._network.switches[switch]["ports"].items():
             if port in entry.get("members", ()):
-                return (f"{switch}:{name}",) * 2
+                lag = f"{switch}:{name}"
+                return lag, lag
         return ends
 
     def _add_bridge(self, node: DraftNode, stack: uplinks.Uplink) -> HostBridge | None:

@@ -65,9 +65,10 @@ class OutsideHosts:
             uplinks = wiring.connect_stand_in([name, *aliases], cards, {})
             if name == ROUTER:
                 # The router answers for the remote servers, on its first interface.
-                first_uplink = next(iter(uplinks))
-                tag, _ = uplinks[first_uplink][0]
-                uplinks[first_uplink].extend((tag, ip_interface(address)) for address in self.remote)
+                tagged_addresses = next(iter(uplinks.values()))
+                tag, _ = tagged_addresses[0]
+                for address in self.remote:
+                    tagged_addresses.append((tag, ip_interface(address)))
             stand_ins[name] = replace(create_stand_in(name, uplinks), is_router=name == ROUTER)
         return stand_ins
 
@@ -88,10 +89,10 @@ def interface_addresses(hosts: Mapping[str, Host]) -> list[_InterfaceAddress]:
 
 
 def subnet_containing(
-    address: Address, known: Iterable[_InterfaceAddress]
+    address: Address, candidates: Iterable[_InterfaceAddress]
 ) -> IPv4Network | IPv6Network | None:
-    """Return the subnet of the first ``known`` address that contains ``address``, or None."""
-    for candidate in known:
+    """Return the subnet of the first candidate that contains ``address``, or None."""
+    for candidate in candidates:
         if address in candidate.network:
             return candidate.network
     return None

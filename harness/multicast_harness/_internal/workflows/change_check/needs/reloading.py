@@ -5,7 +5,7 @@ The rules follow ``remove_ro_entries`` in exec/cfg.c, and ``votequorum_readconfi
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.scenario.cluster_config.editing import text_with_settings
@@ -35,11 +35,14 @@ _CMAP_KEYS = {
 
 def reload_rejection(running: ClusterConfig, file: ClusterConfig) -> str:
     """Return the reason why corosync would reject a whole reload, or an empty string."""
-    for node in sorted(cluster_nodes(running).keys() & cluster_nodes(file).keys()):
-        old = dict(cluster_nodes(running)[node].addresses)
-        new = dict(cluster_nodes(file)[node].addresses)
-        for number in sorted(link_addresses(running, node).keys() & new.keys()):
-            if old[number] != new[number]:
+    old_nodes, new_nodes = cluster_nodes(running), cluster_nodes(file)
+    remaining_nodes = old_nodes.keys() & new_nodes.keys()
+    for node in sorted(remaining_nodes):
+        old_addresses = dict(old_nodes[node].addresses)
+        new_addresses = dict(new_nodes[node].addresses)
+        remaining_links = link_addresses(running, node).keys() & new_addresses.keys()
+        for number in sorted(remaining_links):
+            if old_addresses[number] != new_addresses[number]:
                 return f"it cannot change the address of an existing link ({node}, link {number})"
     return ""
 
@@ -62,7 +65,9 @@ def fixed_changes(running: ClusterConfig, file: ClusterConfig) -> Iterator[str]:
         settings[name] = old.get(f"totem.{name}"), new.get(f"totem.{name}")
     for name, field in _QUORUM_OPTIONS.items():
         settings[name] = getattr(running.quorum, field), getattr(file.quorum, field)
-    return (name for name, (before, after) in settings.items() if before != after)
+    for name, (before, after) in settings.items():
+        if before != after:
+            yield name
 
 
 def reloaded(running: ClusterConfig, file: ClusterConfig) -> ClusterConfig:
@@ -70,14 +75,11 @@ def reloaded(running: ClusterConfig, file: ClusterConfig) -> ClusterConfig:
     ignored = list(fixed_changes(running, file))
     if not ignored:
         return file
-    running_settings = dict(running.settings)
-    # The ignored settings keep their running values. None stands for a key that was not set.
-    kept_values = {}
-    for name in ignored:
-        for key in _CMAP_KEYS.get(name, [f"totem.{name}"]):
-            kept_values[key] = running_settings.get(key)
-    settings = {**dict(file.settings), **kept_values}
-    kept_quorum_options = {field: getattr(running.quorum, field) for field in _QUORUM_OPTIONS.values()}
+    running_values = _values_of(ignored, running)
+    merged_settings = {**dict(file.settings), **running_values}
+    settings = [(key, value) for key, value in merged_settings.items() if value is not None]
+    text = running.text if file.program is Program.CMAN else text_with_settings(file, running_values)
+    running_quorum_options = {field: getattr(running.quorum, field) for field in _QUORUM_OPTIONS.values()}
     result = replace(
         file,
         transport=running.transport,
@@ -85,10 +87,20 @@ def reloaded(running: ClusterConfig, file: ClusterConfig) -> ClusterConfig:
         net_mtu=running.net_mtu,
         group=running.group,
         port=running.port,
-        quorum=replace(file.quorum, **kept_quorum_options),
-        settings=tuple((key, value) for key, value in settings.items() if value is not None),
-        text=running.text if file.program is Program.CMAN else text_with_settings(file, kept_values),
+        quorum=replace(file.quorum, **running_quorum_options),
+        settings=tuple(settings),
+        text=text,
     )
     if running.major_version < CURRENT_VERSION:
         return replace(result, major_version=running.major_version, knet=running.knet)
     return result
+
+
+def _values_of(names: Iterable[str], config: ClusterConfig) -> dict[str, str | None]:
+    """Return the value of each key that belongs to some settings. None stands for a key that is not set."""
+    settings = dict(config.settings)
+    values = {}
+    for name in names:
+        for key in _CMAP_KEYS.get(name, [f"totem.{name}"]):
+            values[key] = settings.get(key)
+    return values

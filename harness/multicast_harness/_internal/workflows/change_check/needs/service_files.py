@@ -22,9 +22,11 @@ def read_service_files(site: Site, nodes: Sequence[str]) -> dict[tuple[str, str]
         files["", CEPH_CONF] = _service_file(members[site.ceph.source])
     for address in site.virtual_addresses:
         member = members.get(address.source)
-        # The settings may also come from a pasted session, which is not a file that a host could have.
-        if member is None or not (member.path or member.name).endswith(".conf"):
+        if member is None:
             continue
+        path = member.path or member.name
+        if not path.endswith(".conf"):
+            continue  # The settings come from a pasted session, which is not a file that a host could have.
         for host in owners_of(address.host, nodes):
             files[host, KEEPALIVED_CONF] = _service_file(member)
     return files
@@ -38,7 +40,12 @@ def owners_of(host: str, nodes: Sequence[str]) -> Sequence[str]:
 
 
 def _service_file(member: Member) -> ServiceFile:
+    """Read a file. Its settings are its lines without comments and with normalised spacing."""
     text = read_text(member)
-    lines = (" ".join(line.split()) for line in text.splitlines())
-    settings = tuple(line for line in lines if line and not line.startswith(("#", ";", "!")))
-    return ServiceFile(settings=settings, source=member.name, text=text)
+    settings = []
+    for line in text.splitlines():
+        setting = " ".join(line.split())
+        is_comment = setting.startswith(("#", ";", "!"))
+        if setting and not is_comment:
+            settings.append(setting)
+    return ServiceFile(settings=tuple(settings), source=member.name, text=text)

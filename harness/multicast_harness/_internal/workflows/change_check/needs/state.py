@@ -168,31 +168,36 @@ class SiteState:
         for host in self.hosts.values():
             for uplink in host.uplinks.values():
                 uplinks |= {Card(host.name, name): uplink for name in uplink.cards}
+
+        # The cables and links cover all versions, so they may end on a switch that this state lacks.
         present = {STAND_IN, *self.switches}
+        cables = {card: cable for card, cable in self.cables.items() if cable.switch in present}
+        links = [link for link in self.setting.links if present.issuperset(link.switches)]
         peers = self.setting.mlag_peers
+        mlag_peers = {name: peer for name, peer in peers.items() if name in present and peer in present}
         return SiteLayout(
             switches=self.switches,
-            cables={card: cable for card, cable in self.cables.items() if cable.switch in present},
+            cables=cables,
             uplinks=uplinks,
-            links=[link for link in self.setting.links if link.switches <= present],
-            mlag_peers={name: peer for name, peer in peers.items() if {name, peer} <= present},
+            links=links,
+            mlag_peers=mlag_peers,
             vlans=self.setting.vlans,
         )
 
     def firewall(self, name: str) -> NodeFirewall | None:
         """Return the firewall of a host, or None if the input has no rules for it."""
-        own = self.firewalls.get(name)
+        host_files = self.firewalls.get(name)
         shared = self.shared_firewall if name in self.setting.nodes else None
         if name in self.unfiltered:
             # Stopping pve-firewall leaves the rules of other tools in place.
             shared = None
-            if own is not None and own.proxmox is not None:
-                own = None
-        if own is None and shared is None:
+            if host_files is not None and host_files.proxmox is not None:
+                host_files = None
+        if host_files is None and shared is None:
             return None
         return _firewall(
             shared=shared,
-            own=own,
+            host_files=host_files,
             host=self.hosts[name],
             cluster=self.files.get(name),
             management=self.management_address(name),
@@ -218,7 +223,10 @@ class SiteState:
 
     def owner_of(self, address: Address) -> str:
         """Return the name of a host that has an address, or an empty string."""
-        return next((name for name, host in self.hosts.items() if host.find(address)), "")
+        for name, host in self.hosts.items():
+            if host.find(address):
+                return name
+        return ""
 
 
 def _default_route_source(host: Host) -> Address | None:
@@ -236,7 +244,7 @@ def _default_route_source(host: Host) -> Address | None:
 @lru_cache(maxsize=512)
 def _firewall(
     shared: FirewallFiles | None,
-    own: FirewallFiles | None,
+    host_files: FirewallFiles | None,
     host: Host,
     cluster: ClusterConfig | None,
     management: Address | None,
@@ -245,7 +253,7 @@ def _firewall(
     configured = None if management is None else host.find(management)
     return compile_node_firewall(
         shared,
-        own,
+        host_files,
         node=host.name,
         host=host.device if host.configuration else None,
         cluster=cluster,

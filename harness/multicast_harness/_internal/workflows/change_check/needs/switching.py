@@ -14,7 +14,7 @@ from typing import NamedTuple
 import networkx as nx
 
 from multicast_harness._internal.ingest.draft.hosts.uplinks import ipv4_addresses
-from multicast_harness._internal.ingest.draft.site_network.hosts import Bundling, Host, Uplink
+from multicast_harness._internal.ingest.draft.site_network.hosts import Bundling, Exit, Host, Uplink
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.ingest.draft.site_network.wiring import (
     HOST_LACP,
@@ -91,10 +91,13 @@ class ActivePort:
 
     def vlan(self, tag: int | None) -> int | None:
         """Return the VLAN that the port exchanges with a tag, or None if the port drops such frames."""
-        membership, wire_tag = self._membership, tag or UNTAGGED
+        if self.fault:
+            return None
+        membership = self._membership
+        wire_tag = tag or UNTAGGED
         vlan = membership.ingress(wire_tag)
         # The replies must have the same tag. A trunk accepts its native VLAN's tag, but does not send it.
-        if self.fault or vlan is None or membership.egress(vlan) != wire_tag:
+        if vlan is None or membership.egress(vlan) != wire_tag:
             return None
         return vlan
 
@@ -187,21 +190,25 @@ class Switching:
     # --- ports ----------------------------------------------------------------------------------------------
 
     def _why_dark(self, switch: str, port: str) -> str:
-        """Return the reason why a port gives no carrier, or an empty string."""
+        """Return the reason why a port gives no carrier, or an empty string. An unknown port has no name."""
         device = self._layout.switches.get(switch)
         if device is None:
             return "" if switch == STAND_IN else f"{switch} is off"
-        if port and not device.is_enabled(port):
-            disabled_port = device.port(port) if device.port(port).is_down else device.group(port)
-            return (
-                f"{disabled_port.name} on {switch} is shut down{_cited(device.cite(disabled_port, 'state'))}"
-            )
-        return ""
+        if not port or device.is_enabled(port):
+            return ""
+        disabled_port = device.port(port)
+        if not disabled_port.is_down:
+            disabled_port = device.group(port)  # Its LAG is shut down.
+        location = device.cite(disabled_port, "state")
+        return f"{disabled_port.name} on {switch} is shut down{_cited(location)}"
 
     def _key(self, switch: str, port: str) -> PortKey:
-        group, peer = self._layout.switches[switch].group(port), self._layout.mlag_peers.get(switch)
+        """Return the key of a port or of its LAG. Both legs of an MLAG have the same key."""
+        group = self._layout.switches[switch].group(port)
+        peer = self._layout.mlag_peers.get(switch)
         if group.mlag is not None and peer:
-            return "+".join(sorted((switch, peer))), f"mlag{group.mlag}"
+            pair_name = "+".join(sorted((switch, peer)))
+            return pair_name, f"mlag{group.mlag}"
         return switch, group.name
 
     def _configured_port(self, ends: Sequence[tuple[str, str]], *, faces_host: bool) -> ActivePort:
@@ -212,7 +219,8 @@ class Switching:
         vlans = self._vlans
         mtus = [switches[owner].port(port).mtu for owner, port in ends]
         for owner, leg in groups.items():
-            vlans = frozenset(filter(switches[owner].has_vlan, vlans & member_vlans(leg)))
+            allowed_vlans = vlans & member_vlans(leg)
+            vlans = frozenset(vlan for vlan in allowed_vlans if switches[owner].has_vlan(vlan))
             mtus.append(leg.mtu)
 
         # All other settings are those of the first switch.
@@ -290,14 +298,9 @@ class Switching:
 
     def _connect_switches(self) -> None:
         """Fill ``trunks`` and the forest of segments with the working links between switches."""
-        bundles: dict[frozenset[PortKey], list[SwitchLink]] = {}
-        for link in self._layout.links:
-            if not any(self._why_dark(*end) for end in link.ends):
-                bundles.setdefault(frozenset(self._link_keys(link)), []).append(link)
-
         # In place of a spanning tree, a link is blocked in each VLAN that earlier links already connect.
         domains: nx.utils.UnionFind = nx.utils.UnionFind()
-        for keys, links in bundles.items():
+        for keys, links in self._working_links().items():
             near, far = self._trunk_ends(sorted(keys), links)
             looping_vlans: set[int] = set()
             for here, there in _joined_segments(near, far):
@@ -305,10 +308,22 @@ class Switching:
                     looping_vlans.add(here.vlan)
                     continue
                 domains.union(here, there)
-                if self._outage.blocked.isdisjoint({(near.key, here.vlan), (far.key, there.vlan)}):
+                blocked = self._outage.blocked
+                is_still_blocked = (near.key, here.vlan) in blocked or (far.key, there.vlan) in blocked
+                if not is_still_blocked:
                     self._forest.add_edge(here, there, ends={here: near, there: far})
             near = replace(near, vlans=near.vlans - looping_vlans)
             self.trunks.append((self._without_blocked_vlans(near), self._without_blocked_vlans(far)))
+
+    def _working_links(self) -> dict[frozenset[PortKey], list[SwitchLink]]:
+        """Return the links between switches that have a carrier, by the two ports or LAGs that they join."""
+        links: dict[frozenset[PortKey], list[SwitchLink]] = {}
+        for link in self._layout.links:
+            is_dark = any(self._why_dark(switch, port) for switch, port in link.ends)
+            if not is_dark:
+                keys = frozenset(self._link_keys(link))
+                links.setdefault(keys, []).append(link)
+        return links
 
     def _link_keys(self, link: SwitchLink) -> Iterator[PortKey]:
         """Yield the keys of both ends of a link. An unknown port is named after the switch it leads to."""
@@ -325,17 +340,22 @@ class Switching:
             for key, (switch, port) in zip(self._link_keys(link), link.ends, strict=True):
                 if port:
                     members[key].append((switch, port))
-        configured_ports = {
-            key: self._configured_port(ends, faces_host=False) for key, ends in members.items() if ends
-        }
+        near_key, far_key = keys
+        near = far = None
+        if members[near_key]:
+            near = self._configured_port(members[near_key], faces_host=False)
+        if members[far_key]:
+            far = self._configured_port(members[far_key], faces_host=False)
+        if near is not None and far is not None:
+            return replace(near, fault=_negotiation_fault(near, far)), far
 
         # An unknown end is assumed to have the same native VLAN as the known end.
-        untagged = next((port.untagged for port in configured_ports.values()), DEFAULT_VLAN)
-        near_key, far_key = keys
-        near = configured_ports.get(near_key) or self._matching_port(near_key, untagged)
-        far = configured_ports.get(far_key) or self._matching_port(far_key, untagged)
-        if len(configured_ports) == len(keys):
-            near = replace(near, fault=_negotiation_fault(near, far))
+        known_end = near or far
+        untagged = known_end.untagged if known_end else DEFAULT_VLAN
+        if near is None:
+            near = self._matching_port(near_key, untagged)
+        if far is None:
+            far = self._matching_port(far_key, untagged)
         return near, far
 
 
@@ -348,15 +368,21 @@ def reachable_vlans(
     """Return the tags of the hosts, and the untagged VLANs of all connected ports."""
     vlans = {DEFAULT_VLAN, *(cable.vlan for cable in cables)}
     for host in hosts:
-        for ways in host.exits.values():
-            vlans.update(way.tags[0] for way in ways if way.tags)
+        for paths in host.exits.values():
+            vlans.update(path.tags[0] for path in paths if path.tags)
     ends = [(cable.switch, cable.port) for cable in cables]
     for link in links:
         ends += link.ends
     for switch, name in ends:
         if name and switch in switches:
-            vlans.add(untagged_vlan(switches[switch].group(name)) or DEFAULT_VLAN)
+            port = switches[switch].group(name)
+            vlans.add(untagged_vlan(port) or DEFAULT_VLAN)
     return vlans
+
+
+def outer_tag(path: Exit) -> int | None:
+    """Return the VLAN tag that a switch sees on the frames of a host, or None for untagged frames."""
+    return path.tags[0] if path.tags else None
 
 
 def _joined_segments(near: ActivePort, far: ActivePort) -> Iterator[tuple[VlanSegment, VlanSegment]]:
@@ -379,10 +405,15 @@ def _access_list(switch: Switch, name: str) -> AccessList | None:
 
 
 def _forward_delay_s(switch: Switch, port: Port, vlans: Collection[int], *, faces_host: bool) -> float:
+    """Return the time for which the spanning tree blocks a port before the port forwards."""
     tree = port_tree(switch.device, port, vlans)
-    if not tree.blocks or (tree.protocol.is_rapid and not faces_host):
+    if not tree.blocks:
         return 0.0
-    return _AUTO_EDGE_S if tree.auto_edge else 2 * tree.forward_delay_s
+    if tree.protocol.is_rapid and not faces_host:
+        return 0.0  # Two switches agree on the role of their link without waiting for a timer.
+    if tree.auto_edge:
+        return _AUTO_EDGE_S
+    return 2 * tree.forward_delay_s  # one delay each for listening and for learning
 
 
 def _lacp_mode(groups: Collection[Port]) -> str:
@@ -405,12 +436,17 @@ def _negotiation_fault(near: ActivePort, far: ActivePort) -> str:
 
 def _bundling_fault(port: ActivePort, uplinks: Collection[Uplink], cards: Sequence[Card]) -> str:
     """Return the reason why a port and the host's end of its links do not form a working link."""
-    uplink, host = next(iter(uplinks)), cards[0].host
+    uplink = next(iter(uplinks))
+    uplink_title = f"{uplink.name} of {cards[0].host}"
     # A bond that has no LACP partner falls back to its first link, so only the switch's end can suspend.
-    if any(lacks_lacp_partner(port.lacp, HOST_LACP[attached.bundling]) for attached in uplinks):
-        return f"{port.title} runs LACP, but {uplink.name} of {host} does not"
-    if port.bundling is Bundling.STATIC and uplink.bundling is not Bundling.STATIC and len(cards) > 1:
-        return f"{port.title} is a static LAG, but {uplink.name} of {host} is not"
-    if port.bundling is Bundling.NONE and uplink.bundling is Bundling.STATIC and len(uplink.cards) > 1:
-        return f"{uplink.name} of {host} needs a static LAG, but {port.title} is a single port"
+    for attached in uplinks:
+        if lacks_lacp_partner(port.lacp, HOST_LACP[attached.bundling]):
+            return f"{port.title} runs LACP, but {uplink_title} does not"
+
+    # A static LAG with a single link behaves like a plain port, so only several links can mismatch.
+    is_static_bond = uplink.bundling is Bundling.STATIC
+    if port.bundling is Bundling.STATIC and not is_static_bond and len(cards) > 1:
+        return f"{port.title} is a static LAG, but {uplink_title} is not"
+    if port.bundling is Bundling.NONE and is_static_bond and len(uplink.cards) > 1:
+        return f"{uplink_title} needs a static LAG, but {port.title} is a single port"
     return ""

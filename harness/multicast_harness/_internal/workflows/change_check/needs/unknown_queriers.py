@@ -8,6 +8,7 @@ from multicast_harness._internal.ingest.draft.site_network.hosts import OwnAddre
 from multicast_harness._internal.ingest.draft.site_network.queriers import trunks_to_possible_queriers
 from multicast_harness._internal.site.port_index import PortIndex
 from multicast_harness._internal.workflows.change_check.needs.state import SiteState
+from multicast_harness._internal.workflows.change_check.needs.switching import outer_tag
 
 
 def describe_unknown_querier(state: SiteState, members: Mapping[str, OwnAddress]) -> str:
@@ -28,12 +29,12 @@ def describe_unknown_querier(state: SiteState, members: Mapping[str, OwnAddress]
 
 
 def _vlans_of(state: SiteState, members: Mapping[str, OwnAddress]) -> set[int]:
+    """Return the VLANs in which the frames of some hosts' addresses enter the switches."""
     vlans = set()
-    for name, own in members.items():
-        for path in state.hosts[name].exits[own.interface]:
-            outer_tag = path.tags[0] if path.tags else None
+    for name, address in members.items():
+        for path in state.hosts[name].exits[address.interface]:
             for _, port in state.switching.carriers(name, path.uplink):
-                vlan = port.vlan(outer_tag)
+                vlan = port.vlan(outer_tag(path))
                 if vlan is not None:
                     vlans.add(vlan)
     return vlans

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from ipaddress import IPv4Interface, IPv6Interface, ip_interface, ip_network
+from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import ArgumentError
@@ -14,23 +14,20 @@ from multicast_harness._internal.ingest.draft.fencing import guess_fencing, has_
 from multicast_harness._internal.ingest.draft.hosts.uplinks import possible_host_names
 from multicast_harness._internal.ingest.draft.progress import named_switches
 from multicast_harness._internal.ingest.draft.site_network.assumptions import guessed_links, guessed_ports
-from multicast_harness._internal.ingest.draft.site_network.hosts import Host, create_stand_in
+from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.ingest.draft.site_network.meshes import find_direct_cables
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.ingest.draft.site_network.wiring import Card, SwitchLink, Wiring
 from multicast_harness._internal.ingest.host_files import find_host_files
 from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.node_firewalls import SiteFirewalls
+from multicast_harness._internal.ingest.node_firewalls import FirewallFiles, SiteFirewalls
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.attachments import FrameTracer
 from multicast_harness._internal.site.cluster import ClusterConfig, Program
 from multicast_harness._internal.site.descriptions import link_labels
-from multicast_harness._internal.site.devices import STANDARD_MTU
 from multicast_harness._internal.site.host_files import HostFile
-from multicast_harness._internal.site.hosts import HostRoute
 from multicast_harness._internal.site.names import base_name, match_device_name, to_scenario_name
 from multicast_harness._internal.site.neighbours import Neighbour
-from multicast_harness._internal.text import abbreviate
 from multicast_harness._internal.workflows.change_check.cluster_versions import (
     resolve_clusters,
     version_assumptions,
@@ -42,11 +39,15 @@ from multicast_harness._internal.workflows.change_check.needs.flows import Named
 from multicast_harness._internal.workflows.change_check.needs.outside_hosts import (
     OutsideHosts,
     interface_addresses,
-    subnet_containing,
 )
 from multicast_harness._internal.workflows.change_check.needs.service_files import (
     owners_of,
     read_service_files,
+)
+from multicast_harness._internal.workflows.change_check.needs.stand_in_nodes import (
+    USUAL_PREFIX,
+    stand_in_assumptions,
+    stand_in_node,
 )
 from multicast_harness._internal.workflows.change_check.needs.state import (
     RolloutSetting,
@@ -62,8 +63,6 @@ PUBLIC, CLUSTER = "public", "cluster"
 """The names of Ceph's networks."""
 _OLD, _NEW = 0, 1
 """The indexes of the first two versions. The later versions contain only the files that differ from OLD."""
-_USUAL_PREFIX = {4: 24, 6: 64}
-_MAX_NAMED = 6
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -179,7 +178,8 @@ class _Resolver:
         neighbours = list(self._sites[index].evidence.neighbours)
         listed = {(entry.name, entry.far_port) for entry in neighbours}
         old_neighbours = self._old_site.evidence.neighbours
-        return neighbours + [entry for entry in old_neighbours if (entry.name, entry.far_port) not in listed]
+        only_in_old = [entry for entry in old_neighbours if (entry.name, entry.far_port) not in listed]
+        return neighbours + only_in_old
 
     def _is_proxmox(self, policy: str, fencing: str | None) -> bool:
         """Return whether the nodes run Proxmox VE, according to the fencing policy or their bridges."""
@@ -193,21 +193,13 @@ class _Resolver:
     def _state(
         self, index: int, setting: RolloutSetting, hosts: dict[str, Host], switches: dict[str, Switch]
     ) -> SiteState:
+        """Return the state of a version, without its cables. A missing service is taken from OLD."""
         site, old, config = self._sites[index], self._old_site, self._clusters[index]
-        site_firewalls = self._firewalls(site, list(hosts))
-        old_firewalls = self._firewalls(old, list(hosts))
-        is_partial = index > _NEW
+        firewalls, shared_firewall = self._firewall_files(index, list(hosts))
+        shared_addresses = tuple(self._shared_addresses(site))
+        if not shared_addresses:
+            shared_addresses = tuple(self._shared_addresses(old))
         running = dict.fromkeys(cluster_nodes(config), config)
-        firewalls = {}
-        for name in hosts:
-            files = site_firewalls.of(name)
-            # The change check rejects a malformed file, so the host keeps its rules.
-            is_rejected = files is not None and any(map(find_syntax_error, files.firewalld))
-            is_omitted = is_partial and files is None
-            firewalls[name] = old_firewalls.of(name) if is_rejected or is_omitted else files
-        shared_firewall = site_firewalls.shared
-        if is_partial and not shared_firewall:
-            shared_firewall = old_firewalls.shared
         return SiteState(
             setting=setting,
             hosts=hosts,
@@ -216,13 +208,34 @@ class _Resolver:
             firewalls=firewalls,
             shared_firewall=shared_firewall,
             ceph=site.ceph or old.ceph,
-            shared_addresses=tuple(self._shared_addresses(site)) or tuple(self._shared_addresses(old)),
+            shared_addresses=shared_addresses,
             files=running,
             running=running,
             shared_config=config,
             members=frozenset(running),
             service_files=read_service_files(old, self._nodes) | read_service_files(site, self._nodes),
         )
+
+    def _firewall_files(
+        self, index: int, hosts: Sequence[str]
+    ) -> tuple[dict[str, FirewallFiles | None], FirewallFiles | None]:
+        """Return the firewall files of each host in a version, and the files that all nodes share."""
+        site_firewalls = self._firewalls(self._sites[index], hosts)
+        old_firewalls = self._firewalls(self._old_site, hosts)
+        is_partial = index > _NEW
+        by_host = {}
+        for name in hosts:
+            files = site_firewalls.of(name)
+            # The change check rejects a malformed file, so the host keeps its rules.
+            is_rejected = files is not None and any(find_syntax_error(file) for file in files.firewalld)
+            is_omitted = is_partial and files is None
+            if is_rejected or is_omitted:
+                files = old_firewalls.of(name)
+            by_host[name] = files
+        shared = site_firewalls.shared
+        if is_partial and not shared:
+            shared = old_firewalls.shared
+        return by_host, shared
 
     def _firewalls(self, site: Site, hosts: Sequence[str]) -> SiteFirewalls:
         """Return the firewalls of a site. Edited files count if the collected listings are unchanged."""
@@ -232,11 +245,13 @@ class _Resolver:
         """Return the switches of a version."""
         old = named_switches(self._old_site.switches)
         versions = [_with_old_names(named_switches(site.switches), old) for site in self._sites]
+        configurations = versions[index]
         is_partial = index > _NEW
-        configurations = old | versions[index] if is_partial else versions[index]
+        if is_partial:
+            configurations = old | configurations
         switches = {}
         for name, configuration in configurations.items():
-            declared: set[int] = set()
+            declared: set[int] = set()  # the VLANs that any version of the switch declares
             for version in versions:
                 if name in version:
                     declared.update(version[name].device.vlans)
@@ -252,7 +267,8 @@ class _Resolver:
             names = possible_host_names(host)
             name = self._node_with_name(names) or self._node_with_address(host)
             if not name:
-                name = to_scenario_name(next(iter(names), ""))
+                own_name = next(iter(names), "")
+                name = to_scenario_name(own_name)
             if name:
                 configurations.setdefault(name, host)
         return configurations
@@ -277,27 +293,34 @@ class _Resolver:
     def _connect_hosts(self, index: int, wiring: Wiring, old: Mapping[str, Host]) -> dict[str, Host]:
         """Return the hosts of a version, and add their cables to ``wiring``. ``old`` holds those of OLD."""
         config = self._clusters[index]
-        configurations = self._configurations[_OLD] | self._configurations[index]
-        for later in self._configurations[_NEW:]:  # The files of an existing node may be only in NEW.
-            later_nodes = {name: later[name] for name in cluster_nodes(config) if name in later}
-            configurations = later_nodes | configurations
-
         hosts = {}
-        for name, configuration in configurations.items():
+        for name, configuration in self._host_configurations(index).items():
             before = old[name].configuration if name in old else None
             hosts[name] = self._host(index, name, configuration, before)
             if before is not None:
                 _reconnect_renamed_cards(wiring, hosts[name], before)
         wiring.connect(list(hosts.values()), self._labels, _switched_links(config, hosts))
 
-        # A stand-in with a known port shows the VLAN of a subnet, and a host with files shows its prefix
-        # length.
+        # A host with files shows the prefix length of a subnet. A stand-in with a known port shows its VLAN,
+        # so such stand-ins are connected first.
         known_addresses = interface_addresses(hosts)
-        missing = [node for node in cluster_nodes(config) if node not in hosts]
-        for node in sorted(missing, key=lambda node: not wiring.has_ports(node)):
-            hosts[node] = self._stand_in_node(node, config, wiring, known_addresses)
+        without_files = [node for node in cluster_nodes(config) if node not in hosts]
+        for node in sorted(without_files, key=wiring.has_ports, reverse=True):
+            hosts[node] = stand_in_node(node, config, wiring, known_addresses, self._labels)
         wiring.connect_remaining(list(hosts.values()))
         return {**old, **hosts}
+
+    def _host_configurations(self, index: int) -> dict[str, Configuration]:
+        """Return the host configurations of a version. A host that it lacks is taken from OLD.
+
+        The files of an existing node may be only in NEW or in a later version, which are the last resort.
+        """
+        configurations = self._configurations[_OLD] | self._configurations[index]
+        nodes = cluster_nodes(self._clusters[index])
+        for later_version in self._configurations[_NEW:]:
+            fallbacks = {name: later_version[name] for name in nodes if name in later_version}
+            configurations = fallbacks | configurations
+        return configurations
 
     def _host(
         self, index: int, name: str, configuration: Configuration, before: Configuration | None
@@ -326,36 +349,6 @@ class _Resolver:
                 return find_host_files(self._sites[version], configuration)
         return ()
 
-    def _stand_in_node(
-        self,
-        node: str,
-        config: ClusterConfig,
-        wiring: Wiring,
-        known_addresses: Sequence[IPv4Interface | IPv6Interface],
-    ) -> Host:
-        """Return a host for a node without files, which has one card for each corosync link."""
-        addresses = {}
-        for number, address in link_addresses(config, node).items():
-            if address is None:
-                continue
-            subnet = subnet_containing(address, known_addresses) or wiring.subnet_of(address)
-            if subnet is None:
-                peers = [link_addresses(config, peer).get(number) for peer in cluster_nodes(config)]
-                prefix_length = _common_prefix(address, [peer for peer in peers if peer is not None])
-            else:
-                prefix_length = subnet.prefixlen
-            addresses[f"eth{number}"] = ip_interface((address, prefix_length))
-        uplinks = wiring.connect_stand_in([node], addresses, self._labels)
-
-        # The default gateway is the lowest address in the first subnet that no node has.
-        routes = []
-        if addresses:
-            subnet = next(iter(addresses.values())).network
-            gateway = next((ip for ip in subnet.hosts() if ip not in self._labels), None)
-            everywhere = subnet.supernet(new_prefix=0)
-            routes.append(HostRoute(destination=everywhere, gateway=gateway, interface="", line=0))
-        return create_stand_in(node, uplinks, routes, max(config.net_mtu or 0, STANDARD_MTU))
-
     # --- other hosts ----------------------------------------------------------------------------------------
 
     def _connect_outside(self, index: int, wiring: Wiring, hosts: Mapping[str, Host]) -> dict[str, Host]:
@@ -365,21 +358,26 @@ class _Resolver:
         host_addresses = interface_addresses(hosts)
         owned = {address.ip for address in host_addresses}
         self._outside.add_servers(self._servers(index, owned), host_addresses)
-        if self._outside.remote or any(_spans_subnets(config, hosts) for config in self._clusters):
+        needs_router = self._outside.remote or any(_spans_subnets(config, hosts) for config in self._clusters)
+        if needs_router:
             self._outside.add_gateways(hosts)
         return self._outside.connect(wiring)
 
     def _servers(self, index: int, host_ips: set[Address]) -> Iterator[tuple[str, Address]]:
         """Yield the name and the address of each server that the nodes of a version need."""
         site, quorum_device = self._sites[index], self._clusters[index].quorum.device
-        if quorum_device is not None and (address := parse_address(quorum_device.host)):
-            yield "qnetd", address
+        if quorum_device is not None:
+            address = parse_address(quorum_device.host)
+            if address is not None:
+                yield "qnetd", address
 
         monitors = [address for address, _ in site.ceph.monitors] if site.ceph else []
         # If the nodes run any monitor, an address that no node has is a fault rather than a further server.
         # The same holds if they ran the monitors in OLD.
-        had_own_monitors = index != _OLD and self._old_site.ceph and "ceph-mon" not in self._outside.cards
-        if host_ips.isdisjoint(monitors) and not had_own_monitors:
+        has_own_monitors = any(monitor in host_ips for monitor in monitors)
+        had_ceph = index != _OLD and self._old_site.ceph is not None
+        had_own_monitors = had_ceph and "ceph-mon" not in self._outside.cards
+        if not has_own_monitors and not had_own_monitors:
             for monitor in monitors:
                 yield "ceph-mon", monitor
 
@@ -392,15 +390,17 @@ class _Resolver:
     # --- needs ----------------------------------------------------------------------------------------------
 
     def _resolved_flows(self) -> list[NamedFlow]:
+        """Return the user's flows with node names as their senders. Raises ArgumentError."""
         flows = []
         for flow in self._flows:
-            senders = tuple(match_device_name(name, self._nodes) for name in flow.senders)
-            if not all(senders):
-                unknown = flow.senders[senders.index("")]
-                raise ArgumentError(
-                    "flows", f'"{unknown}" is not a node; the nodes are {", ".join(self._nodes)}'
-                )
-            flows.append(replace(flow, senders=senders))
+            senders = []
+            for name in flow.senders:
+                node = match_device_name(name, self._nodes)
+                if not node:
+                    nodes = ", ".join(self._nodes)
+                    raise ArgumentError("flows", f'"{name}" is not a node; the nodes are {nodes}')
+                senders.append(node)
+            flows.append(replace(flow, senders=tuple(senders)))
         return flows
 
     def _ceph_nodes(self, hosts: Sequence[Mapping[str, Host]]) -> dict[str, frozenset[str]]:
@@ -423,9 +423,11 @@ class _Resolver:
         return {kind: frozenset(names) for kind, names in nodes.items()}
 
     def _shared_addresses(self, site: Site) -> Iterator[SharedAddress]:
+        """Yield each virtual address of keepalived once, with the interfaces of all hosts that share it."""
         by_address: dict[tuple[str, bool], dict[str, str]] = {}
         for virtual in site.virtual_addresses:
-            interfaces = by_address.setdefault((str(virtual.address), bool(virtual.peers)), {})
+            is_unicast = bool(virtual.peers)
+            interfaces = by_address.setdefault((str(virtual.address), is_unicast), {})
             for owner in owners_of(virtual.host, self._nodes):
                 interfaces[owner] = virtual.interface
         for (address, is_unicast), interfaces in by_address.items():
@@ -435,7 +437,7 @@ class _Resolver:
         """Yield the assumptions about the parts of the site that the input does not show."""
         source = next(file.ledger.source for file in self._old_site.devices if file.device.cluster)
         yield from version_assumptions(self._old_site, self._clusters, source)
-        yield from _stand_in_assumptions(state, source)
+        yield from stand_in_assumptions(state, source)
         if not state.switches:
             reason = "the input has no switch configuration, so the switches are assumed to suit the hosts"
             yield AssumptionCode.GENERIC_SWITCH.assumption(file=source, reason=reason)
@@ -467,23 +469,6 @@ def _labels_by_address(configs: Sequence[ClusterConfig]) -> dict[Address, tuple[
     return labels
 
 
-def _stand_in_assumptions(state: SiteState, source: str) -> Iterator[Assumption]:
-    """Yield one assumption for all nodes without files, and one for each other stand-in."""
-    code = AssumptionCode.REPLICA_STAND_IN
-    stand_ins = [name for name, host in state.hosts.items() if host.configuration is None]
-    nodes = [name for name in stand_ins if name in state.setting.nodes]
-    if nodes:
-        reason = (
-            f"the input has no network configuration of {abbreviate(nodes, _MAX_NAMED)}, so their addresses "
-            "are taken from corosync.conf, and their bonds and tags are assumed to suit their switch ports"
-        )
-        yield code.assumption(file=source, reason=reason)
-    for name in stand_ins:
-        if name not in nodes:
-            addresses = ", ".join(str(address.value.ip) for address in state.hosts[name].addresses)
-            yield code.assumption(file=source, reason=f"a host without a firewall stands in for {addresses}")
-
-
 def _vlans_of_all_versions(
     versions: Sequence[_CabledSite], outside: Mapping[str, Host], links: Sequence[SwitchLink]
 ) -> frozenset[int]:
@@ -508,23 +493,40 @@ def _switched_links(
     config: ClusterConfig, hosts: Mapping[str, Host]
 ) -> list[tuple[int, IPv4Interface | IPv6Interface]]:
     """Return one node's VLAN tag and address on each link, or nothing if the first link may be a mesh."""
-    meshed = find_direct_cables([(hosts, {})])
+    meshed_cards = find_direct_cables([(hosts, {})])
     for node in cluster_nodes(config):
-        links = []
-        for address in filter(None, link_addresses(config, node).values()):
-            configured = hosts[node].find(address) if node in hosts else None
-            if configured is None:  # The address is assumed to be untagged, in a subnet of the usual size.
-                links.append((0, ip_interface((address, _USUAL_PREFIX[address.version]))))
-                continue
-            paths = hosts[node].exits[configured.interface]
-            is_first_link = not links
-            if is_first_link and any(Card(node, path.uplink.cards[0]) in meshed for path in paths):
-                return []
-            outer_tag = next((path.tags[0] for path in paths if path.tags), 0)
-            links.append((outer_tag, configured.value))
-        if links:
-            return links
+        addresses = [address for address in link_addresses(config, node).values() if address is not None]
+        if not addresses:
+            continue
+        host = hosts.get(node)
+        if host is not None and _leaves_through(host, addresses[0], meshed_cards):
+            return []
+        return [_tagged_address(host, address) for address in addresses]
     return []
+
+
+def _leaves_through(host: Host, address: Address, cards: Collection[Card]) -> bool:
+    """Return whether an uplink of one of a host's addresses starts with one of some cards."""
+    configured = host.find(address)
+    if configured is None:
+        return False
+    for path in host.exits[configured.interface]:
+        first_card = Card(host.name, path.uplink.cards[0])
+        if first_card in cards:
+            return True
+    return False
+
+
+def _tagged_address(host: Host | None, address: Address) -> tuple[int, IPv4Interface | IPv6Interface]:
+    """Return the outer VLAN tag of a node's address, or 0 if it has none, and the address with its prefix."""
+    configured = None if host is None else host.find(address)
+    if host is None or configured is None:
+        # The address is assumed to be untagged, in a subnet of the usual size.
+        return 0, ip_interface((address, USUAL_PREFIX[address.version]))
+    for path in host.exits[configured.interface]:
+        if path.tags:
+            return path.tags[0], configured.value
+    return 0, configured.value
 
 
 def _with_old_names(
@@ -551,18 +553,10 @@ def _spans_switches(state: SiteState) -> bool:
     for host in state.hosts.values():
         for address in host.addresses:
             switches = switches_by_subnet.setdefault(address.value.network, set())
-            for way in host.exits[address.interface]:
-                cables = [state.cables.get(Card(host.name, name)) for name in way.uplink.cards]
+            for path in host.exits[address.interface]:
+                cables = [state.cables.get(Card(host.name, name)) for name in path.uplink.cards]
                 switches.update(cable.switch for cable in cables if cable is not None)
     return any(len(names) > 1 for names in switches_by_subnet.values())
-
-
-def _common_prefix(address: Address, peers: Sequence[Address]) -> int:
-    """Return the usual prefix length, or a shorter one if the subnet must contain some other addresses."""
-    subnet = ip_network((address, _USUAL_PREFIX[address.version]), strict=False)
-    while subnet.prefixlen and any(peer.version == subnet.version and peer not in subnet for peer in peers):
-        subnet = subnet.supernet()
-    return subnet.prefixlen
 
 
 def _spans_subnets(config: ClusterConfig, hosts: Mapping[str, Host]) -> bool:
