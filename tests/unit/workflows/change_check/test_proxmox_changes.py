@@ -73,6 +73,17 @@ def test_kronosnet_survives_while_one_end_may_send(check_hosts, name, rule, expe
     assert any(loss.port != "firewall" for loss in report.result.losses) is is_cut_off
 
 
+@pytest.mark.parametrize(("port", "expected"), [(5406, UNVERIFIED), (6001, PASSED)])
+def test_default_port_of_a_link_does_not_follow_the_port_of_the_first_link(check_hosts, port, expected):
+    cluster = CLUSTER.replace("udpu", "knet\n interface {\n  linknumber: 0\n  mcastport: 6000\n }")
+    for n in (1, 2):
+        cluster = cluster.replace(f"10.44.0.1{n}", f"10.44.0.1{n}\n  ring1_addr: 10.45.0.1{n}")
+    rules = FIREWALL + "IN ACCEPT -p udp\n"
+    old = {"corosync.conf": cluster, "cluster.fw": rules}
+    new_rules = rules.replace("[RULES]\n", f"[RULES]\nIN DROP -source 10.45.0.0/24 -p udp -dport {port}\n")
+    assert check_hosts(old, old | {"cluster.fw": new_rules}).exit_code is expected
+
+
 def test_each_copy_of_the_firewall_file_is_compared(check_hosts):
     old = {"east/cluster.fw": FIREWALL, "west/cluster.fw": FIREWALL}
     report = check_hosts(old, old | {"east/cluster.fw": FIREWALL + "IN DROP -p udp\n"})

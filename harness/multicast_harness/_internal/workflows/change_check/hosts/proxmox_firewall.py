@@ -50,6 +50,7 @@ from multicast_harness._internal.workflows.change_check.hosts.proxmox_inputs imp
     proxmox_files,
 )
 from multicast_harness._internal.workflows.change_check.losses import ConnectivityLoss
+from multicast_harness._internal.workflows.change_check.needs.catalogue import knet_port
 
 _CLUSTER, _HOST = "cluster.fw", "host.fw"
 _MISSING = ""
@@ -393,10 +394,7 @@ def _packets(
     cluster: ClusterConfig, link: int, source: Address, target: Address, *, is_first: bool
 ) -> Iterator[tuple[str, Packet]]:
     """Yield the purpose and the first packet of each connection on a link. Logins use the first link."""
-    port = cluster.port
-    if cluster.transport is Transport.KNET:
-        configured = next((entry.port for entry in cluster.knet.links if entry.number == link), None)
-        port = configured or cluster.port + link
+    port = knet_port(cluster, link) if cluster.transport is Transport.KNET else cluster.port
     token = Packet(protocol=UDP, source=source, destination=target, source_port=port, destination_port=port)
     yield f"corosync link {link}", token
     if cluster.transport.needs_multicast and cluster.group:
