@@ -406,10 +406,15 @@ def _transition(
     if not network.simulates_transition or _topology(today) != _topology(planned):
         return ()
     uses_multicast = today.workload.is_multicast and planned.workload.is_multicast
-    if today.unicast_only or not uses_multicast:
+    has_unicast_hosts = bool(today.unicast_only)
+    if has_unicast_hosts or not uses_multicast:
         return ()
+
+    # The change is applied to the old network, which runs the cluster if fencing is to be evaluated.
+    # The new network only provides the new switch settings.
     stream = {"group": today.workload.group}
-    before = one_hour_scenario(today.draft, traffic=cluster or stream).with_profiles(today.profiles)
+    old_traffic = cluster or stream
+    before = one_hour_scenario(today.draft, traffic=old_traffic).with_profiles(today.profiles)
     after = one_hour_scenario(planned.draft, traffic=stream).with_profiles(planned.profiles)
     plan = build(after)
 

@@ -397,6 +397,7 @@ def _illegible(device: Device) -> Iterator[str]:
             yield name
     vlan_lists = {name: str(bridge.settings.get("vlans", "")) for name, bridge in device.bridges.items()}
     for name, port in (device.ports | device.lags).items():
+        # The list includes the port's PVID, which may be 0 although that is not a VLAN.
         vlan_lists[name] = port.allowed.removeprefix("0,")
     for name, text in vlan_lists.items():
         if text and vlan_list(text) is None:

@@ -118,7 +118,7 @@ class _Firewall(CompiledFirewall):
         """Return whether a first packet passes, or None if this is unknown, and the deciding rule."""
         ruleset, rules_by_text = self._rulesets[packet.version]
         verdict = ruleset.evaluate(direction, packet)
-        _, _, rule_text = verdict.by.partition(" ")
+        _tool, _, rule_text = verdict.by.partition(" ")
         deciding_rule = rules_by_text.get(rule_text)
         if verdict.passes:
             return verdict.passes, deciding_rule
