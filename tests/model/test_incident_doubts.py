@@ -31,7 +31,7 @@ def agreeing_lab(monkeypatch):
         if self.chosen is not None:
             self.chosen.confirmed = replace(self.chosen.predicted, backend="virtual")
 
-    monkeypatch.setattr(experiment.Experiment, "confirm", confirm)
+    monkeypatch.setattr(experiment.ReplayExperiment, "confirm", confirm)
     monkeypatch.setattr(result, "has_corosync", lambda: True)
 
 

@@ -185,7 +185,7 @@ def test_interrupt_keeps_the_prediction(tmp_path, monkeypatch):
     def interrupt(*_):
         raise KeyboardInterrupt
 
-    monkeypatch.setattr(experiment.Experiment, "confirm", interrupt)
+    monkeypatch.setattr(experiment.ReplayExperiment, "confirm", interrupt)
     with pytest.raises(CaseInterrupt) as raised:
         mcast.diagnose_case(write_blocked_flap(tmp_path))
     report = raised.value.case.report
@@ -204,7 +204,7 @@ def test_preliminary_result_precedes_the_lab_and_equals_that_without_labs(tmp_pa
     def confirm(*_):
         assert len(preliminary) == 1
 
-    monkeypatch.setattr(experiment.Experiment, "confirm", confirm)
+    monkeypatch.setattr(experiment.ReplayExperiment, "confirm", confirm)
     site = write_blocked_flap(tmp_path)
     mcast.diagnose_case(site, on_preliminary=preliminary.append)
     assert [case.report.summary for case in preliminary] == [diagnose(site).report.summary]

@@ -20,7 +20,7 @@ from multicast_harness._internal.workflows.audit.model import RemedyKind
 from multicast_harness._internal.workflows.case.incident.network import ReplayNetwork
 from multicast_harness._internal.workflows.case.incident.outcome import (
     TIMESTAMP_S,
-    Outcome,
+    IncidentOutcome,
     ReplayClock,
     find_differences,
     on_clock,
@@ -33,8 +33,8 @@ from multicast_harness._internal.workflows.case.incident.remedies import (
 )
 from multicast_harness._internal.workflows.case.incident.runs import (
     NoClusterError,
-    Run,
-    Setup,
+    ReplayRun,
+    ReplaySetup,
     predict_setup,
     run_setup,
     start_setup,
@@ -48,13 +48,13 @@ _MAX_CORRECTIONS = 2
 _HEAD_START = "15s"
 
 
-class Experiment:
+class ReplayExperiment:
     """The replay of one incident. The attributes always hold a consistent partial result."""
 
     def __init__(
         self,
         network: ReplayNetwork,
-        logged: Outcome,
+        logged: IncidentOutcome,
         clock: ReplayClock,
         batch: TimedBatch,
         on_progress: OnProgress,
@@ -66,7 +66,7 @@ class Experiment:
         self._on_progress = on_progress
         self._budget: Budget | None = None
         self.tolerance_s = tolerance_s(network.cluster)
-        self.fault: Run | None = None
+        self.fault: ReplayRun | None = None
         """The run that is closest to the logs. A run in a lab replaces the prediction."""
         self.remedies: list[RemedyTrial] = []
         self.token_limit = ""
@@ -86,7 +86,7 @@ class Experiment:
             return None
         return next((trial for trial in self.remedies if trial.survives), None)
 
-    def differences(self, run: Run) -> list[str]:
+    def differences(self, run: ReplayRun) -> list[str]:
         """Return the differences between a run and the logs."""
         return list(find_differences(self._logged, run.outcome, self.tolerance_s))
 
@@ -99,7 +99,7 @@ class Experiment:
         needs_match = self.fault is not None
         for script in scripts:
             try:
-                run = self._predict(Setup(network=self._network, script=script, clock=self._clock))
+                run = self._predict(ReplaySetup(network=self._network, script=script, clock=self._clock))
             except ScenarioError as error:
                 self.rejection = error.problems[0].message
                 continue
@@ -112,7 +112,7 @@ class Experiment:
                 return True
         return False
 
-    def _predict(self, setup: Setup) -> Run:
+    def _predict(self, setup: ReplaySetup) -> ReplayRun:
         """Predict a setup, after fitting its inferred parts to the logs."""
         run = predict_setup(setup, self._batch)
         for _ in range(_MAX_CORRECTIONS):
@@ -132,7 +132,7 @@ class Experiment:
             run = predict_setup(replace(run.setup, network=network, assumed_fencing=reason), self._batch)
         return run
 
-    def _screen_remedies(self, fault: Run) -> None:
+    def _screen_remedies(self, fault: ReplayRun) -> None:
         self.remedies = []
         if fault.is_harmless:  # Only the node that crashed has left, so there is nothing to remedy.
             return
@@ -183,7 +183,7 @@ class Experiment:
                 is_found |= trial.survives
 
 
-def _fit_fencing(run: Run, fenced: frozenset[str]) -> tuple[Data, str] | None:
+def _fit_fencing(run: ReplayRun, fenced: frozenset[str]) -> tuple[Data, str] | None:
     """Return the ``fencing`` section that fits the logs better, and the assumption that it stands for.
 
     No input states whether fencing is enabled, which nodes run HA services, or which node wins a race.

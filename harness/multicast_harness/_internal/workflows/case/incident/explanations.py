@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from itertools import chain
 
 from multicast_harness._internal.analysis.verdicts.phrases import listed
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.triggers import Fit, Trigger, TriggerKind
@@ -14,7 +15,7 @@ from multicast_harness._internal.workflows.audit.failures import Wire
 from multicast_harness._internal.workflows.audit.model import Failure, FailureKind
 from multicast_harness._internal.workflows.audit.returns import recovery_steps
 from multicast_harness._internal.workflows.case.incident.network import ReplayNetwork
-from multicast_harness._internal.workflows.case.incident.outcome import Outcome
+from multicast_harness._internal.workflows.case.incident.outcome import IncidentOutcome
 from multicast_harness._internal.workflows.case.incident.script import (
     LOGGED,
     MIN_LENGTH_S,
@@ -86,7 +87,7 @@ def _texts(trigger: Trigger) -> list[str]:
 class Explanations:
     """Writes the scripts that may reproduce a logged outcome, starting with the most likely script."""
 
-    def __init__(self, network: ReplayNetwork, logged: Outcome) -> None:
+    def __init__(self, network: ReplayNetwork, logged: IncidentOutcome) -> None:
         self._network = network
         self._logged = logged
         token_s = network.cluster.token_s
@@ -97,28 +98,34 @@ class Explanations:
     def of_triggers(self, triggers: Sequence[Trigger]) -> Iterator[Script]:
         """Yield the scripts for the triggers of each kind, and then for all triggers together."""
         groups: dict[TriggerKind, list[Trigger]] = {}
-        for trigger in triggers:
-            # The reset of a fenced node also takes its links down, and restarts its network.
-            is_effect = trigger.start_s is not None and trigger.start_s > self._logged.fenced_s
-            # A likely coincidence must prove itself. With inferred parts, it would match any outage.
-            is_exact = None not in (trigger.start_s, trigger.end_s) and trigger.kind is not T.BULK_TRANSFER
-            is_testable = trigger.fit > Fit.WEAK or is_exact
-            if is_testable and not is_effect and self._readings(trigger):
-                groups.setdefault(trigger.kind, []).append(trigger)
+        for trigger in filter(self._is_testable, triggers):
+            groups.setdefault(trigger.kind, []).append(trigger)
         for group in groups.values():
             yield from self._scripts(group)
         if len(groups) > 1:
-            yield from self._scripts([trigger for group in groups.values() for trigger in group])
+            yield from self._scripts(list(chain.from_iterable(groups.values())))
         for kind, group in groups.items():
             if kind in _INDIRECT and group[0].fit > Fit.WEAK:
                 for script in self._scripts([replace(group[0], start_s=None, end_s=None)]):
                     yield replace(script, trigger=describe_trigger(group[0]))
 
+    def _is_testable(self, trigger: Trigger) -> bool:
+        """Return whether a replay can show that a trigger has caused the incident."""
+        # The reset of a fenced node also takes its links down, and restarts its network.
+        if trigger.start_s is not None and trigger.start_s > self._logged.fenced_s:
+            return False
+        # A likely coincidence must prove itself. With inferred parts, it would match any outage.
+        is_exact = None not in (trigger.start_s, trigger.end_s) and trigger.kind is not T.BULK_TRANSFER
+        return (trigger.fit > Fit.WEAK or is_exact) and bool(self._readings(trigger))
+
     def _scripts(self, triggers: Sequence[Trigger]) -> Iterator[Script]:
-        readings = [self._readings(trigger) for trigger in triggers]
-        for number in range(min(max(map(len, readings)), _READINGS)):
-            episodes = tuple(own[min(number, len(own) - 1)] for own in readings)
-            yield Script(trigger=describe_trigger(triggers[0]), episodes=episodes)
+        """Yield a script with the first reading of each trigger, then with the second, and so on."""
+        readings_by_trigger = [self._readings(trigger) for trigger in triggers]
+        count = min(max(map(len, readings_by_trigger)), _READINGS)
+        for number in range(count):
+            # A trigger with fewer readings repeats its last one.
+            episodes = [readings[min(number, len(readings) - 1)] for readings in readings_by_trigger]
+            yield Script(trigger=describe_trigger(triggers[0]), episodes=tuple(episodes))
 
     def _readings(self, trigger: Trigger) -> list[Episode]:
         """Return the faults that a trigger can stand for. There are none if the network lacks its place."""
@@ -182,8 +189,11 @@ class Explanations:
 
     def _transfers(self, trigger: Trigger, node: str) -> Iterator[Episode]:
         """Yield a transfer through each place at which congestion can separate the nodes as in the logs."""
-        first, second = sorted(min(self._logged.losses, key=lambda loss: node not in loss.nodes).nodes)
-        sender, receiver = (second, first) if second == node else (first, second)
+        # The transfer runs between two nodes that lost each other, and starts at ``node`` if possible.
+        loss = min(self._logged.losses, key=lambda loss: node not in loss.nodes)
+        sender, receiver = sorted(loss.nodes)
+        if receiver == node:
+            sender, receiver = receiver, sender
         for name, wires in self._places():
             transfer = Transfer(sender=sender, receiver=receiver, ends=wires[0].names[0])
             episode = self._episode(trigger, link_failure(self._network, wires, keeps_carrier=True))
@@ -225,32 +235,37 @@ class Explanations:
         """Yield each hypothesis for the observed duration, starting with the complete losses."""
         if self._logged.crashed:
             return  # No fault of a link can make a node go down silently.
-        network, nodes = self._network, self._network.cluster.hosts
-        found: list[tuple[Hypothesis, list[Wire]]] = []
-        for node in self._suspects():
-            found += self._hypotheses((node,), node, network.link_wires(node, self._lost_links(node)))
-        for wire in network.trunks():
-            parallel = [other for other in network.trunks() if other.devices == wire.devices]
-            if wire is parallel[0]:
-                found += self._hypotheses(wire.devices, listed(wire.devices), parallel)
-        if not self._suspects():
-            wires = [wire for node in nodes for wire in network.link_wires(node, self._lost_links(node))]
-            found += self._hypotheses(nodes, "all nodes", wires)
-        for hypothesis, wires in sorted(
-            found, key=lambda entry: entry[0].kind is not HypothesisKind.TOTAL_LOSS
-        ):
+        hypotheses = list(self._located_hypotheses())
+        hypotheses.sort(key=lambda entry: entry[0].kind is not HypothesisKind.TOTAL_LOSS)
+        end_s = max(self._recovery_s, self._onset_s + MIN_LENGTH_S)
+        for hypothesis, wires in hypotheses:
             steps = tuple(step for _, step in hypothesis.steps)
-            silence = link_failure(network, wires, keeps_carrier=True)
+            silence = link_failure(self._network, wires, keeps_carrier=True)
             episode = Episode(
                 start=Instant(time_s=self._onset_s, text=hypothesis.text),
-                end=Instant(
-                    time_s=max(self._recovery_s, self._onset_s + MIN_LENGTH_S), text="the fault ends"
-                ),
+                end=Instant(time_s=end_s, text="the fault ends"),
                 failure=replace(silence, steps=steps, recovery=hypothesis.removal),
             )
             device = hypothesis.hosts[0] if len(hypothesis.hosts) == 1 else ""
             trigger = IncidentFactor(kind=hypothesis.kind.value, device=device, text=hypothesis.text)
             yield Script(trigger=trigger, episodes=(episode,))
+
+    def _located_hypotheses(self) -> Iterator[tuple[Hypothesis, list[Wire]]]:
+        """Yield the hypotheses for each suspect node and each trunk, with their physical links."""
+        network = self._network
+        suspects = self._suspects()
+        for node in suspects:
+            yield from self._hypotheses((node,), node, network.link_wires(node, self._lost_links(node)))
+        trunks: dict[tuple[str, ...], list[Wire]] = {}
+        for wire in network.trunks():
+            trunks.setdefault(wire.devices, []).append(wire)
+        for switches, parallel_wires in trunks.items():
+            yield from self._hypotheses(switches, listed(switches), parallel_wires)
+        if not suspects:
+            wires: list[Wire] = []
+            for node in network.cluster.hosts:
+                wires += network.link_wires(node, self._lost_links(node))
+            yield from self._hypotheses(network.cluster.hosts, "all nodes", wires)
 
     def _hypotheses(
         self, devices: tuple[str, ...], names: str, wires: list[Wire]

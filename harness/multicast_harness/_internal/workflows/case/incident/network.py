@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from itertools import chain
 
 from multicast_harness._internal.diagnostics.diagnosis.traffic import Traffic
 from multicast_harness._internal.ingest.draft.hosts.uplinks import uplink_at
@@ -80,8 +81,8 @@ class ReplayNetwork:
                 owners.add(chassis_of(host.switch))
         found = []
         for wire in self.wires_of(node):
-            ends = {end.partition(":")[0] for name in wire.names for end in name}
-            if ends & owners:
+            ends = chain.from_iterable(wire.names)
+            if any(end.partition(":")[0] in owners for end in ends):
                 found.append(wire)
         return found
 
@@ -95,7 +96,8 @@ class ReplayNetwork:
             wires = self.link_wires(node, [link])
             uplink = uplink_at(self._site.hosts, self.address(node, link))
             if uplink is None or not interface:
-                found += wires if link in lost_links else []
+                if link in lost_links:
+                    found += wires
             elif uplink.bond is not None and interface in uplink.bond.members:
                 # The importer numbers the members of a bond in their original order.
                 member = f":eno{uplink.bond.members.index(interface) + 1}"

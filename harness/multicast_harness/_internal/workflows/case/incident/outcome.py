@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import pairwise
 from typing import NamedTuple
@@ -26,7 +26,7 @@ TIMESTAMP_S = 1.0
 _SIGNS_OF_LIFE = frozenset({EventKind.TOKEN_LOST, EventKind.PAUSE, EventKind.CARRIER_LOST})
 
 
-class Loss(NamedTuple):
+class PeerLoss(NamedTuple):
     """The loss of a corosync link between two nodes. If ``link`` is None, they were in different rings."""
 
     link: int | None
@@ -45,7 +45,7 @@ class Span(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Outcome:
+class IncidentOutcome:
     """The losses of an incident, and the nodes that it affected.
 
     ``witnesses`` are the nodes that report their losses. A node in ``at_risk`` may or may not be fenced.
@@ -53,7 +53,7 @@ class Outcome:
     the first logged fencing.
     """
 
-    losses: Mapping[Loss, Span]
+    losses: Mapping[PeerLoss, Span]
     witnesses: frozenset[str]
     without_quorum: frozenset[str]
     fenced: frozenset[str]
@@ -81,7 +81,7 @@ class Outcome:
         return {loss.link for loss in self.losses if loss.link is not None and node in loss.nodes}
 
 
-def logged_outcome(incident: Incident, timeline: Timeline, network: ReplayNetwork) -> Outcome:
+def logged_outcome(incident: Incident, timeline: Timeline, network: ReplayNetwork) -> IncidentOutcome:
     """Return the outcome in the logs, without the losses that the reset of a fenced node has caused."""
     losses = _logged_link_losses(incident, network)
     witnesses = {network.node(outage.node) for outage in incident.outages}
@@ -95,22 +95,22 @@ def logged_outcome(incident: Incident, timeline: Timeline, network: ReplayNetwor
         if event.left or event.kind in _SIGNS_OF_LIFE:
             witnesses.add(node)
         if event.kind in FENCING_EVENTS:
-            fenced_s.setdefault(network.node(event.peer) if event.peer else node, event.time_s)
+            # A watchdog logs the reset of its own node, and a cluster manager names its target.
+            target = network.node(event.peer or event.where)
+            fenced_s.setdefault(target, event.time_s)
         elif event.kind is EventKind.QUORUM_LOST and not event.planned and not fenced_s:
             without_quorum.add(node)
         elif event.kind is EventKind.MEMBERSHIP:
-            left = [name for name in event.left if (event, name) in lasting]
-            for peer in filter(None, map(network.node, left)):
-                _lose(losses, Loss(None, frozenset((node, peer))), event.time_s)
-            for peer in map(network.node, event.members or event.joined):
-                _recover(losses, Loss(None, frozenset((node, peer))), event.time_s)
+            _apply_membership(losses, event, event.time_s, lasting, network)
+
     starts = list(_unclean_starts(incident, timeline))
     restarted = {network.node(event.where) for event in starts}
     booted = {network.node(event.where) for event in starts if event.kind is not EventKind.STARTED}
     # A watchdog often resets its node before the message reaches the disk.
     fenced = (booted & without_quorum).union(fenced_s) - {""}
-    fenced -= set(map(network.node, race_winners(incident.events, [event.where for event in starts])))
-    return Outcome(
+    for winner in race_winners(incident.events, [event.where for event in starts]):
+        fenced.discard(network.node(winner))
+    return IncidentOutcome(
         losses={loss: span for loss, span in losses.items() if not _follows_fencing(loss, span, fenced_s)},
         witnesses=frozenset(witnesses),
         without_quorum=frozenset(without_quorum),
@@ -119,6 +119,23 @@ def logged_outcome(incident: Incident, timeline: Timeline, network: ReplayNetwor
         crashed=frozenset(restarted - witnesses - {""}),
         fenced_s=min(fenced_s.values(), default=math.inf),
     )
+
+
+def _apply_membership(
+    losses: dict[PeerLoss, Span],
+    event: LogEvent,
+    time_s: float,
+    lasting: Container[tuple[LogEvent, str]],
+    network: ReplayNetwork,
+) -> None:
+    """Record the peers that a new ring has lost or regained. ``lasting`` holds the real departures."""
+    node = network.node(event.where)
+    for name in event.left:
+        peer = network.node(name)
+        if peer and (event, name) in lasting:
+            _lose(losses, PeerLoss(None, frozenset((node, peer))), time_s)
+    for name in event.members or event.joined:
+        _recover(losses, PeerLoss(None, frozenset((node, network.node(name)))), time_s)
 
 
 def _unclean_starts(incident: Incident, timeline: Timeline) -> Iterator[LogEvent]:
@@ -134,40 +151,42 @@ def _unclean_starts(incident: Incident, timeline: Timeline) -> Iterator[LogEvent
             yield event
 
 
-def _follows_fencing(loss: Loss, span: Span, fenced_s: Mapping[str, float]) -> bool:
+def _follows_fencing(loss: PeerLoss, span: Span, fenced_s: Mapping[str, float]) -> bool:
     return any(fenced_s.get(node, math.inf) + TIMESTAMP_S < span.start_s for node in loss.nodes)
 
 
-def _logged_link_losses(incident: Incident, network: ReplayNetwork) -> dict[Loss, Span]:
-    losses: dict[Loss, Span] = {}
+def _logged_link_losses(incident: Incident, network: ReplayNetwork) -> dict[PeerLoss, Span]:
+    losses: dict[PeerLoss, Span] = {}
     for outage in incident.outages:
         nodes = frozenset((network.node(outage.node), network.node(outage.peer)))
         if outage.link is None or outage.start_s is None or "" in nodes:
             continue
-        _lose(losses, Loss(outage.link, nodes), outage.start_s)
+        _lose(losses, PeerLoss(outage.link, nodes), outage.start_s)
         if outage.end_s is not None:
-            _recover(losses, Loss(outage.link, nodes), outage.end_s)
+            _recover(losses, PeerLoss(outage.link, nodes), outage.end_s)
     return losses
 
 
 def measured_outcome(
     history: History, records: Sequence[Record], cluster: PlanCorosync, impact: Impact, from_s: float
-) -> Outcome:
+) -> IncidentOutcome:
     """Return the outcome of a run after ``from_s``, on the clock of the run."""
-    losses: dict[Loss, Span] = {}
+    losses: dict[PeerLoss, Span] = {}
     for record in records:
         if isinstance(record, ClusterLink) and record.at_s >= from_s:
             update = _recover if record.up else _lose
-            update(losses, Loss(record.link, frozenset((record.host, record.peer))), record.at_s)
+            update(losses, PeerLoss(record.link, frozenset((record.host, record.peer))), record.at_s)
     availability = Availability(history, cluster)
     rings: list[tuple[float, str, tuple[str, ...]]] = []
     for node in cluster.hosts:
-        rings += ((period[0], node, members) for period, members in availability.rings(node))
-    for formed_s, node, members in sorted(ring for ring in rings if ring[0] >= from_s):
+        for (formed_s, _), members in availability.rings(node):
+            if formed_s >= from_s:
+                rings.append((formed_s, node, members))
+    for formed_s, node, members in sorted(rings):
         for peer in cluster.hosts:
             update = _recover if peer in members else _lose
-            update(losses, Loss(None, frozenset((node, peer))), formed_s)
-    return Outcome(
+            update(losses, PeerLoss(None, frozenset((node, peer))), formed_s)
+    return IncidentOutcome(
         losses=losses,
         witnesses=frozenset(cluster.hosts),
         without_quorum=frozenset(impact.without_quorum),
@@ -177,13 +196,13 @@ def measured_outcome(
     )
 
 
-def _lose(losses: dict[Loss, Span], loss: Loss, time_s: float) -> None:
+def _lose(losses: dict[PeerLoss, Span], loss: PeerLoss, time_s: float) -> None:
     known = losses.get(loss, Span(time_s, None))
     is_recovered = known.end_s is not None and known.end_s > time_s
     losses[loss] = Span(min(known.start_s, time_s), known.end_s if is_recovered else None)
 
 
-def _recover(losses: dict[Loss, Span], loss: Loss, time_s: float) -> None:
+def _recover(losses: dict[PeerLoss, Span], loss: PeerLoss, time_s: float) -> None:
     if (known := losses.get(loss)) is None:
         return
     # A later ring that still contains both nodes is not another recovery.
@@ -211,10 +230,14 @@ class ReplayClock:
 
     def convert(self, time_s: float) -> float:
         """Convert a time of the logs."""
-        return time_s - sum(min(time_s, end_s) - start_s for start_s, end_s in self._cuts if time_s > start_s)
+        removed_s = 0.0
+        for start_s, end_s in self._cuts:
+            if time_s > start_s:
+                removed_s += min(time_s, end_s) - start_s
+        return time_s - removed_s
 
 
-def on_clock(outcome: Outcome, convert: Callable[[float], float]) -> Outcome:
+def on_clock(outcome: IncidentOutcome, convert: Callable[[float], float]) -> IncidentOutcome:
     """Return an outcome whose losses have converted times."""
     losses = {}
     for loss, span in outcome.losses.items():
@@ -232,7 +255,7 @@ def tolerance_s(cluster: PlanCorosync) -> float:
     return cluster.token_s + 2 * TIMESTAMP_S
 
 
-def find_differences(logged: Outcome, replayed: Outcome, within_s: float) -> Iterator[str]:
+def find_differences(logged: IncidentOutcome, replayed: IncidentOutcome, within_s: float) -> Iterator[str]:
     """Yield the differences between the logs and a replay, whose times must be on the same clock."""
     for loss, span in logged.losses.items():
         other = replayed.losses.get(loss)
@@ -253,7 +276,7 @@ def find_differences(logged: Outcome, replayed: Outcome, within_s: float) -> Ite
     yield from _node_differences(logged, replayed)
 
 
-def _node_differences(logged: Outcome, replayed: Outcome) -> Iterator[str]:
+def _node_differences(logged: IncidentOutcome, replayed: IncidentOutcome) -> Iterator[str]:
     for node in sorted(logged.crashed - replayed.crashed):
         yield f"{node} goes down without a shutdown only in the logs"
     # A run does not assess a node that has crashed, although the real cluster may fence it.

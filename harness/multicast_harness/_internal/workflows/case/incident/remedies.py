@@ -15,8 +15,8 @@ from multicast_harness._internal.reporting.case import IncidentFactor
 from multicast_harness._internal.workflows.audit.model import RemedyKind, Trial
 from multicast_harness._internal.workflows.audit.remedies import Adviser, Candidate
 from multicast_harness._internal.workflows.case.incident.network import ReplayNetwork
-from multicast_harness._internal.workflows.case.incident.outcome import Outcome
-from multicast_harness._internal.workflows.case.incident.runs import Run, Setup
+from multicast_harness._internal.workflows.case.incident.outcome import IncidentOutcome
+from multicast_harness._internal.workflows.case.incident.runs import ReplayRun, ReplaySetup
 from multicast_harness._internal.workflows.case.incident.script import PRIORITY_DSCP
 from multicast_harness._internal.workflows.fix.cluster_candidates import permitted_tokens
 from multicast_harness._internal.workflows.fix.firewall_candidates import accept_port
@@ -54,19 +54,19 @@ class RemedyTrial:
     """
 
     candidate: Candidate
-    setup: Setup
+    setup: ReplaySetup
     drawback: str = ""
-    nominal: Run | None = None
-    predicted: Run | None = None
-    confirmed: Run | None = None
+    nominal: ReplayRun | None = None
+    predicted: ReplayRun | None = None
+    confirmed: ReplayRun | None = None
 
     @property
-    def with_margin(self) -> Setup:
+    def with_margin(self) -> ReplaySetup:
         """The setup in which each fault lasts as long as it possibly did."""
         return replace(self.setup, has_margin=True)
 
     @property
-    def last_run(self) -> Run | None:
+    def last_run(self) -> ReplayRun | None:
         """The most conclusive run, or None if the remedy has not been tested."""
         return self.confirmed or self.predicted or self.nominal
 
@@ -88,7 +88,9 @@ class RemedyTrial:
         return self.nominal.is_harmless and self.nominal.risks_token_loss
 
 
-def list_remedies(fault: Run, logged: Outcome, imported: ReplayNetwork) -> Iterator[tuple[Candidate, str]]:
+def list_remedies(
+    fault: ReplayRun, logged: IncidentOutcome, imported: ReplayNetwork
+) -> Iterator[tuple[Candidate, str]]:
     """Yield each remedy with its drawback, in the order of preference.
 
     ``imported`` has the guessed fencing policy, which limits the token timeout.
@@ -143,13 +145,13 @@ def _new_link(before: ReplayNetwork, after: ReplayNetwork) -> int:
     return max(number for number, _ in changed)
 
 
-def _outage_s(fault: Run) -> float:
+def _outage_s(fault: ReplayRun) -> float:
     """Return the time from the first step of a run until the cluster has recovered."""
     start_s = fault.setup.clock.convert(fault.setup.script.start_s)
     return (fault.outcome.end_s or start_s) - start_s
 
 
-def _longer_tokens(fault: Run, imported: ReplayNetwork) -> Iterator[tuple[Candidate, str]]:
+def _longer_tokens(fault: ReplayRun, imported: ReplayNetwork) -> Iterator[tuple[Candidate, str]]:
     """Yield the permitted token timeouts that may outlast the outage, starting with the shortest."""
     permitted = permitted_tokens(imported.audited.plan, imported.cluster)
     outage_s = _outage_s(fault)
@@ -162,7 +164,7 @@ def _longer_tokens(fault: Run, imported: ReplayNetwork) -> Iterator[tuple[Candid
             yield Candidate(kind=R.LONGER_TOKEN, text=text, edits=change.changes), change.about
 
 
-def explain_token_limit(fault: Run, imported: ReplayNetwork) -> str:
+def explain_token_limit(fault: ReplayRun, imported: ReplayNetwork) -> str:
     """Return the reason why no token timeout is as long as the outage of a run, or an empty string."""
     longest_s = max(permitted_tokens(imported.audited.plan, imported.cluster), default=None)
     if longest_s is None or _outage_s(fault) <= longest_s:
@@ -177,7 +179,7 @@ def explain_token_limit(fault: Run, imported: ReplayNetwork) -> str:
     )
 
 
-def find_weakness(trial: RemedyTrial, fault: Run) -> IncidentFactor:
+def find_weakness(trial: RemedyTrial, fault: ReplayRun) -> IncidentFactor:
     """Return the weakness that a remedy removes."""
     network, script, kind = fault.setup.network, fault.setup.script, trial.candidate.kind
     if kind is R.PORTFAST:

@@ -18,10 +18,14 @@ from multicast_harness._internal.plan.types.fencing import FencingKind, FencingP
 from multicast_harness._internal.reporting.case import IncidentFactor, IncidentReport, ReplayStatus
 from multicast_harness._internal.workflows.audit.site import read_site
 from multicast_harness._internal.workflows.case.forecast import load_draft, without_guessed_snooping
-from multicast_harness._internal.workflows.case.incident.experiment import Experiment
+from multicast_harness._internal.workflows.case.incident.experiment import ReplayExperiment
 from multicast_harness._internal.workflows.case.incident.explanations import Explanations, describe_trigger
 from multicast_harness._internal.workflows.case.incident.network import ReplayNetwork
-from multicast_harness._internal.workflows.case.incident.outcome import Outcome, ReplayClock, logged_outcome
+from multicast_harness._internal.workflows.case.incident.outcome import (
+    IncidentOutcome,
+    ReplayClock,
+    logged_outcome,
+)
 from multicast_harness._internal.workflows.case.incident.result import Replay, describe_experiment
 from multicast_harness._internal.workflows.case.incident.selection import has_probable_cause
 from multicast_harness._internal.workflows.case.lab_errors import describe_error
@@ -57,26 +61,17 @@ def replay_incident(
     ``before_lab`` receives the result of the model if a lab is about to start.
     """
     triggers = find_triggers(reading.facts, incident)
-    trigger = describe_trigger(triggers[0]) if triggers and triggers[0].fit > Fit.WEAK else None
+    trigger = describe_trigger(triggers[0]) if _has_likely_trigger(triggers) else None
     experiment = None
     status, remark = None, ""
     try:
         _require_open_question(reading, incident, has_trigger=trigger is not None)
         network, logged = _import_site(site, reading, incident, within_s)
         clock = ReplayClock(_logged_times(logged, triggers), network.audited.observed_s)
-        experiment = Experiment(network, logged, clock, TimedBatch(within_s, on_progress), on_progress)
+        experiment = ReplayExperiment(network, logged, clock, TimedBatch(within_s, on_progress), on_progress)
         explanations = Explanations(network, logged)
-        experiment.screen(explanations.of_triggers(triggers))
         uses_lab = lab_within_s != 0
-        # Corosync can differ from the model near a timeout, so a logged trigger first gets its run in a lab.
-        defers_hypotheses = uses_lab and trigger is not None and experiment.fault is not None
-        if not (experiment.is_match or defers_hypotheses):
-            experiment.screen(explanations.of_hypotheses())
-        if experiment.fault is None:
-            reason = "the imported network lacks the place of the trigger"
-            raise _NoReplayError(
-                experiment.rejection or (reason if trigger else "no hypothesis fits the logs")
-            )
+        defers_hypotheses = _screen(experiment, explanations, triggers, uses_lab=uses_lab)
         if not uses_lab:
             remark = _PREDICTION.format("labs are turned off")
         elif trigger is not None or experiment.is_match:
@@ -88,10 +83,8 @@ def replay_incident(
             if is_open and experiment.screen(explanations.of_hypotheses()):
                 experiment.confirm(lab_within_s)
     except KeyboardInterrupt:
-        status, remark = (
-            ReplayStatus.INTERRUPTED,
-            "The replay was interrupted, so its findings are incomplete.",
-        )
+        status = ReplayStatus.INTERRUPTED
+        remark = "The replay was interrupted, so its findings are incomplete."
     except (OutOfTimeError, TimeLimitError) as error:
         option = "--lab-within" if isinstance(error, OutOfTimeError) else "--within"
         status = ReplayStatus.OUT_OF_TIME
@@ -104,6 +97,32 @@ def replay_incident(
         status = status or ReplayStatus.NOT_ATTEMPTED
         return Replay(report=IncidentReport(status=status, text=remark, trigger=trigger))
     return _with_status(describe_experiment(experiment, site, reading.facts, remark), status, trigger)
+
+
+def _has_likely_trigger(triggers: Sequence[Trigger]) -> bool:
+    return bool(triggers) and triggers[0].fit > Fit.WEAK
+
+
+def _screen(
+    experiment: ReplayExperiment, explanations: Explanations, triggers: Sequence[Trigger], *, uses_lab: bool
+) -> bool:
+    """Find the best script in the model. Raises _NoReplayError if there is none.
+
+    Return whether the hypotheses are deferred until a lab has run the logged trigger.
+    """
+    experiment.screen(explanations.of_triggers(triggers))
+    has_trigger = _has_likely_trigger(triggers)
+    # Corosync can differ from the model near a timeout, so a logged trigger first gets its run in a lab.
+    defers_hypotheses = uses_lab and has_trigger and experiment.fault is not None
+    if not (experiment.is_match or defers_hypotheses):
+        experiment.screen(explanations.of_hypotheses())
+    if experiment.fault is not None:
+        return defers_hypotheses
+    if experiment.rejection:
+        raise _NoReplayError(experiment.rejection)
+    if has_trigger:
+        raise _NoReplayError("the imported network lacks the place of the trigger")
+    raise _NoReplayError("no hypothesis fits the logs")
 
 
 def _require_open_question(reading: Reading, incident: Incident, *, has_trigger: bool) -> None:
@@ -124,7 +143,7 @@ def _with_status(replay: Replay, status: ReplayStatus | None, first: IncidentFac
 
 def _import_site(
     site: Site, reading: Reading, incident: Incident, within_s: float
-) -> tuple[ReplayNetwork, Outcome]:
+) -> tuple[ReplayNetwork, IncidentOutcome]:
     """Return the imported network with a fencing policy, and the logged outcome. Raises HarnessError."""
     if not within_s:
         raise _NoReplayError("the time limit for the model is zero")
@@ -143,7 +162,7 @@ def _import_site(
     return network, logged
 
 
-def _fencing_policy(guessed: str, incident: Incident, logged: Outcome) -> str:
+def _fencing_policy(guessed: str, incident: Incident, logged: IncidentOutcome) -> str:
     """Return the policy that fits the logged fencing, or else the importer's guess."""
     # The HA manager shows the platform, even if the watchdog left no message.
     if logged.fenced and any(event.detail == PROXMOX_HA for event in incident.events):
@@ -161,7 +180,7 @@ def _fencing_policy(guessed: str, incident: Incident, logged: Outcome) -> str:
     return FencingKind.PACEMAKER.value
 
 
-def _logged_times(logged: Outcome, triggers: Sequence[Trigger]) -> list[float]:
+def _logged_times(logged: IncidentOutcome, triggers: Sequence[Trigger]) -> list[float]:
     times_s: list[float | None] = []
     for span in logged.losses.values():
         times_s += span

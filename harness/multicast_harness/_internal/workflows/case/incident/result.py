@@ -23,13 +23,13 @@ from multicast_harness._internal.workflows.audit.model import RemedyKind
 from multicast_harness._internal.workflows.audit.remedies import Candidate, remedy_change
 from multicast_harness._internal.workflows.case.change import patch_steps, with_applied_change
 from multicast_harness._internal.workflows.case.incident.doubts import find_omissions
-from multicast_harness._internal.workflows.case.incident.experiment import Experiment
+from multicast_harness._internal.workflows.case.incident.experiment import ReplayExperiment
 from multicast_harness._internal.workflows.case.incident.remedies import (
     RemedyTrial,
     find_weakness,
     remedy_settings,
 )
-from multicast_harness._internal.workflows.case.incident.runs import MODEL, Run
+from multicast_harness._internal.workflows.case.incident.runs import MODEL, ReplayRun
 from multicast_harness._internal.workflows.case.incident.script import LOGGED
 from multicast_harness._internal.workflows.case.repair import command_steps
 from multicast_harness._internal.workflows.emit.hosts import commands_between
@@ -54,7 +54,7 @@ class Replay:
     fix: CaseFix | None = None
     precaution: CaseFix | None = None
     assumptions: tuple[Assumption, ...] = ()
-    fault: Run | None = field(default=None, repr=False)
+    fault: ReplayRun | None = field(default=None, repr=False)
     remedy: RemedyTrial | None = field(default=None, repr=False)
 
     @property
@@ -80,9 +80,12 @@ class Replay:
             # An edit of the files that removes the cause is preferable to new hardware that tolerates it.
             note = f"to survive the same trigger, {self.fix.text} ({_proof(self.fix)})"
             return replace(earlier, notes=(*earlier.notes, note))
-        commands = [command for step in earlier.steps for command in step.commands]
+        commands: list[str] = []
+        for step in earlier.steps:
+            commands += step.commands
         note = f"the general advice for this cause is to {earlier.text}"
-        note += f" ({'; '.join(commands)})" if commands else ""
+        if commands:
+            note += f" ({'; '.join(commands)})"
         return replace(self.fix, notes=(*self.fix.notes, note), remaining=earlier.remaining)
 
     def complete_report(self, report: CaseReport, *, has_cause: bool) -> CaseReport:
@@ -110,7 +113,7 @@ class Replay:
         return replace(report, fix=self.precaution, summary=replace(report.summary, action=action))
 
 
-def describe_experiment(experiment: Experiment, site: Site, facts: FactIndex, remark: str) -> Replay:
+def describe_experiment(experiment: ReplayExperiment, site: Site, facts: FactIndex, remark: str) -> Replay:
     """Return the result of an experiment that has at least one run. ``remark`` explains a missing lab."""
     fault, chosen = experiment.fault, experiment.chosen
     assert fault is not None
@@ -126,18 +129,22 @@ def describe_experiment(experiment: Experiment, site: Site, facts: FactIndex, re
         notes = tuple(filter(None, (chosen.drawback, _INFERRED)))
         precaution = _fix(chosen, fault, site, omissions)
         precaution = replace(precaution, is_verified=False, tested_in=MODEL, notes=notes)
-    remedies = []
-    for trial in [] if differences else experiment.remedies:
-        remedy = _remedy(trial, fault)
-        if trial is chosen and fix is not None:
-            remedy = replace(remedy, is_verified=fix.is_verified, change=fix.change)
-        remedies.append(remedy)
+    remedies: list[ReplayRemedy] = []
+    if differences:
+        status, weakness = ReplayStatus.DIFFERENT, None
+    else:
+        weakness = _weakness(experiment, fault)
+        for trial in experiment.remedies:
+            remedy = _remedy(trial, fault)
+            if trial is chosen and fix is not None:
+                remedy = replace(remedy, is_verified=fix.is_verified, change=fix.change)
+            remedies.append(remedy)
     report = IncidentReport(
-        status=ReplayStatus.DIFFERENT if differences else status,
+        status=status,
         text=" ".join(filter(None, (*_sentences(experiment, fault), remark))),
         backend=fault.backend,
         trigger=script.trigger,
-        weakness=None if differences else _weakness(experiment, fault),
+        weakness=weakness,
         steps=script.steps(),
         differences=tuple(differences),
         remedies=tuple(remedies),
@@ -157,13 +164,13 @@ def _proof(fix: CaseFix) -> str:
     return "this fix survives the replay" if fix.is_verified else "this fix has not been verified"
 
 
-def _where(run: Run) -> str:
+def _where(run: ReplayRun) -> str:
     if run.backend == MODEL:
         return "the model"
     return "a lab with the installed corosync" if has_corosync() else "a lab"
 
 
-def _sentences(experiment: Experiment, fault: Run) -> Iterator[str]:
+def _sentences(experiment: ReplayExperiment, fault: ReplayRun) -> Iterator[str]:
     is_logged = fault.setup.script.trigger.origin == LOGGED
     if not is_logged:
         yield "No logged trigger accounts for the incident, so these steps are a hypothesis."
@@ -177,7 +184,7 @@ def _sentences(experiment: Experiment, fault: Run) -> Iterator[str]:
         yield experiment.token_limit
 
 
-def _weakness(experiment: Experiment, fault: Run) -> IncidentFactor | None:
+def _weakness(experiment: ReplayExperiment, fault: ReplayRun) -> IncidentFactor | None:
     """Return the weakness without which the logged incident would have been harmless."""
     for trial in experiment.remedies:
         # A remedy that lacks only the margin still shows a weakness, unless it merely outlasts the fault.
@@ -195,7 +202,7 @@ def _clause(candidate: Candidate) -> str:
     return ", and ".join(sentence[0].lower() + sentence[1:] for sentence in sentences)
 
 
-def _remedy(trial: RemedyTrial, fault: Run) -> ReplayRemedy:
+def _remedy(trial: RemedyTrial, fault: ReplayRun) -> ReplayRemedy:
     before, run = fault.setup.network, trial.last_run
     if run is None:
         result = "not tested, because it needs a lab"
@@ -217,7 +224,7 @@ def _remedy(trial: RemedyTrial, fault: Run) -> ReplayRemedy:
     )
 
 
-def _doubts(trial: RemedyTrial, fault: Run, omissions: Sequence[Assumption]) -> Iterator[str]:
+def _doubts(trial: RemedyTrial, fault: ReplayRun, omissions: Sequence[Assumption]) -> Iterator[str]:
     """Yield the reasons why a remedy that survives the replay is not verified."""
     if fault.backend == MODEL or trial.confirmed is None:
         yield _PREDICTED
@@ -231,7 +238,7 @@ def _doubts(trial: RemedyTrial, fault: Run, omissions: Sequence[Assumption]) -> 
         )
 
 
-def _fix(trial: RemedyTrial, fault: Run, site: Site, omissions: Sequence[Assumption]) -> CaseFix:
+def _fix(trial: RemedyTrial, fault: ReplayRun, site: Site, omissions: Sequence[Assumption]) -> CaseFix:
     before, after = fault.setup.network.audited, trial.setup.network.audited
     doubts = tuple(_doubts(trial, fault, omissions))
     fix = CaseFix(
@@ -251,7 +258,7 @@ def _fix(trial: RemedyTrial, fault: Run, site: Site, omissions: Sequence[Assumpt
     return fix if fix.steps else replace(fix, steps=tuple(patch_steps(fix.change)))
 
 
-def _stand_ins(fault: Run) -> Iterator[str]:
+def _stand_ins(fault: ReplayRun) -> Iterator[str]:
     setup = fault.setup
     yield "the replay uses the network that mcast import writes, without any other state of the hosts"
     if (policy := setup.network.cluster.fencing) is not None:

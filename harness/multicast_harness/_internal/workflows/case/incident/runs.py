@@ -17,7 +17,7 @@ from multicast_harness._internal.workflows.audit.impact import describe, measure
 from multicast_harness._internal.workflows.audit.model import Impact
 from multicast_harness._internal.workflows.case.incident.network import ReplayNetwork
 from multicast_harness._internal.workflows.case.incident.outcome import (
-    Outcome,
+    IncidentOutcome,
     ReplayClock,
     measured_outcome,
     on_clock,
@@ -38,7 +38,7 @@ class NoClusterError(HarnessError):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Setup:
+class ReplaySetup:
     """A script in a network. With ``has_margin``, each fault lasts as long as it possibly did."""
 
     network: ReplayNetwork
@@ -85,13 +85,13 @@ class Setup:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Run:
+class ReplayRun:
     """The result of a setup in the model or in a lab. The ``outcome`` is on the clock of the replay."""
 
-    setup: Setup
+    setup: ReplaySetup
     backend: str
     impact: Impact
-    outcome: Outcome
+    outcome: IncidentOutcome
     records: Sequence[Record] = field(repr=False)
 
     @property
@@ -124,25 +124,25 @@ class Run:
         return "the nodes that keep running stay in one ring with quorum, so no remedy is needed"
 
 
-def predict_setup(setup: Setup, batch: TimedBatch) -> Run:
+def predict_setup(setup: ReplaySetup, batch: TimedBatch) -> ReplayRun:
     """Run a setup in the model. Raises TimeLimitError and HarnessError."""
     plan = plan_of(setup.sections(is_for_lab=False))
     records = batch.predict(plan).records
     return _evaluate(setup, MODEL, History(records, plan), records)
 
 
-def start_setup(setup: Setup, lab: ScenarioRuns) -> str:
+def start_setup(setup: ReplaySetup, lab: ScenarioRuns) -> str:
     """Start a setup in a lab unless it has been started, and return the key of its run."""
     sections = setup.sections(is_for_lab=True)
     return lab.submit(repr(sections), lambda: sections)
 
 
-def run_setup(setup: Setup, lab: ScenarioRuns) -> Run:
+def run_setup(setup: ReplaySetup, lab: ScenarioRuns) -> ReplayRun:
     """Run a setup in a lab. Raises OutOfTimeError and HarnessError."""
     return _evaluate(setup, lab.backend, *lab.wait(start_setup(setup, lab)))
 
 
-def _evaluate(setup: Setup, backend: str, history: History, records: Sequence[Record]) -> Run:
+def _evaluate(setup: ReplaySetup, backend: str, history: History, records: Sequence[Record]) -> ReplayRun:
     cluster = next(tool for tool in history.plan.tools if isinstance(tool, PlanCorosync))
     from_s = setup.network.audited.fails_at_s
     for node in cluster.hosts:
@@ -152,4 +152,4 @@ def _evaluate(setup: Setup, backend: str, history: History, records: Sequence[Re
     outcome = measured_outcome(history, records, cluster, impact, from_s)
     offset_s = setup.timetable.offset_s
     outcome = on_clock(outcome, lambda time_s: time_s - offset_s)
-    return Run(setup=setup, backend=backend, impact=impact, outcome=outcome, records=records)
+    return ReplayRun(setup=setup, backend=backend, impact=impact, outcome=outcome, records=records)

@@ -7,7 +7,7 @@ from typing import Any
 
 from multicast_harness._internal.workflows.audit.reproduction import lab_speed
 from multicast_harness._internal.workflows.case.incident.remedies import RemedyTrial
-from multicast_harness._internal.workflows.case.incident.runs import MODEL, Run
+from multicast_harness._internal.workflows.case.incident.runs import MODEL, ReplayRun
 from multicast_harness._internal.workflows.case.regression import FAULT, FIX, MARK, NoScenarioError
 from multicast_harness._internal.workflows.case.replica.scenario import passing_expectations
 from multicast_harness._internal.workflows.scenario_data import (
@@ -22,7 +22,7 @@ from multicast_harness._internal.workflows.valid_draft import validate_text
 _Section = dict[str, Any]
 
 
-def incident_scenario_text(fault: Run, remedy: RemedyTrial | None) -> str:
+def incident_scenario_text(fault: ReplayRun, remedy: RemedyTrial | None) -> str:
     """Return a scenario whose expectations the runs have met. Raises NoScenarioError."""
     setup, trigger = fault.setup, fault.setup.script.trigger
     is_for_lab = fault.backend != MODEL
@@ -56,21 +56,21 @@ def incident_scenario_text(fault: Run, remedy: RemedyTrial | None) -> str:
     raise NoScenarioError(f"a lab cannot run this replay: {problems[0].message}")
 
 
-def _met(run: Run, candidates: list[_Section]) -> list[_Section]:
+def _met(run: ReplayRun, candidates: list[_Section]) -> list[_Section]:
     sections = run.setup.sections(is_for_lab=run.backend != MODEL)
     sections["variants"] = {FAULT: {}}
     return passing_expectations(sections, FAULT, candidates, run.records)
 
 
-def _check(run: Run, at_s: float, **expected: Any) -> _Section:
+def _check(run: ReplayRun, at_s: float, **expected: Any) -> _Section:
     return OneLine(cluster=run.setup.network.cluster.name, at=duration(at_s), **expected)
 
 
-def _whole_before(run: Run) -> _Section:
+def _whole_before(run: ReplayRun) -> _Section:
     return _check(run, run.setup.network.audited.fails_at_s - 1, ring="whole", quorate="all")
 
 
-def _symptoms(run: Run) -> Iterator[_Section]:
+def _symptoms(run: ReplayRun) -> Iterator[_Section]:
     """Yield the expectations that describe the incident without depending on exact times."""
     start_s, end_s = run.setup.network.audited.fails_at_s, run.setup.end_s
     split = run.impact.split_s
@@ -86,7 +86,7 @@ def _symptoms(run: Run) -> Iterator[_Section]:
         yield _check(run, end_s, since=duration(start_s), fenced=sorted(run.outcome.fenced) or "none")
 
 
-def _health(run: Run, fault: Run, end_s: float) -> Iterator[_Section]:
+def _health(run: ReplayRun, fault: ReplayRun, end_s: float) -> Iterator[_Section]:
     """Yield the expectations that the cluster is intact where the incident has split it, and afterwards."""
     network = run.setup.network
     start_s = network.audited.fails_at_s

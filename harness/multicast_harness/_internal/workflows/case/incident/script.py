@@ -133,16 +133,23 @@ class Script:
 def link_failure(network: ReplayNetwork, wires: Sequence[Wire], *, keeps_carrier: bool) -> Failure:
     """Return the simultaneous failure of some physical links, with its recovery."""
     failures = []
+    steps: list[StepData] = []
+    devices: list[str] = []
     ports: list[BlockingPort] = []
     for wire in wires:
         down, silent = wire_failures(wire)
-        failures.append(silent if keeps_carrier else down)
+        failure = silent if keeps_carrier else down
+        failures.append(failure)
+        steps += failure.steps
+        devices += wire.devices
         if not keeps_carrier:
             ports += network.blocking_ports(wire.devices, wire.ends)
-    steps = tuple(step for failure in failures for step in failure.steps)
-    devices = tuple(device for wire in wires for device in wire.devices)
     return replace(
-        failures[0], steps=steps, recovery=recovery_steps(steps), devices=devices, blocking_ports=tuple(ports)
+        failures[0],
+        steps=tuple(steps),
+        recovery=recovery_steps(tuple(steps)),
+        devices=tuple(devices),
+        blocking_ports=tuple(ports),
     )
 
 
@@ -169,7 +176,10 @@ class Timetable:
             key = repr(episode.failure.steps)
             periods.setdefault(key, []).append((start_s, end_s))
             episodes[key] = episode
-        self._faults = [(episodes[key], period) for key in periods for period in merged(periods[key])]
+        self._faults: list[tuple[Episode, Period]] = []
+        for key, episode in episodes.items():
+            for period in merged(periods[key]):
+                self._faults.append((episode, period))
         self.end_s = max(end_s for _, (_, end_s) in self._faults)
 
     def _margin_s(self, episode: Episode, length_s: float) -> float:
