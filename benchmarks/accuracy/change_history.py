@@ -1,6 +1,6 @@
 """Score ``mcast check-change`` on labelled commits from the history of real networks.
 
-    python benchmarks/accuracy/change_history.py FOLDER [--jobs N] [--quiet]
+    python benchmarks/accuracy/change_history.py FOLDER [--clones CLONES] [--jobs N] [--quiet]
 
 FOLDER has one subfolder for each commit:
 
@@ -21,8 +21,11 @@ The label is one of:
 "file" is relative to the folder of its side. A failure has the right line if the report names any of these
 lines as responsible.
 
-The published sample has up to five commits from each repository, with at most 30 changed lines, in the order
-of their hashes. They were model-labelled before any run.
+change_history.tsv lists the published sample. It has up to five commits from each repository, in the order of
+their hashes. Each commit changes at most 30 lines of the configurations, and neither adds nor removes one of
+these files. The commits were model-labelled before any run. "paths" is a regular expression for the site's
+configurations. With --clones, the benchmark first writes these commits to FOLDER, which must not exist yet.
+CLONES must contain a clone of each repository as OWNER/NAME.
 
 The benchmark fails if a disruptive commit passes, if fewer than 80% of the disruptive commits fail with the
 right line, if fewer than 85% of the harmless commits pass, or if a check ends without a result. Cosmetic
@@ -32,13 +35,15 @@ and undecidable commits count towards neither share.
 from __future__ import annotations
 
 import argparse
+import csv
 import json
+import re
 import statistics
 import subprocess
 import sys
 import time
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
@@ -49,6 +54,7 @@ OUTCOMES = ("passed", "failed", "wrong line", "unverified", "error")
 EXPECTED = {"disruptive": "failed", "harmless": "passed", "cosmetic": "passed"}
 MIN_SHARES = {"disruptive": (0.80, "fail with the right line"), "harmless": (0.85, "pass")}
 TIMEOUT_S = 300
+SAMPLE = Path(__file__).with_suffix(".tsv")
 
 Location = tuple[str, int]
 """A path that starts with ``old/`` or ``new/``, and a line number."""
@@ -73,6 +79,56 @@ class Result:
     named: frozenset[Location] = frozenset()
     detail: str
     elapsed_s: float
+
+
+def build_cases(sample: Path, clones: Path, folder: Path) -> None:
+    """Write a case folder for each commit of a list. Raise ValueError if a commit is not available."""
+    if folder.exists():
+        raise ValueError(f"{folder} already exists; remove it, or omit --clones to use its cases")
+    with sample.open(encoding="utf-8", newline="") as file:
+        rows = list(csv.DictReader(file, delimiter="\t"))
+    for row in rows:
+        repository, commit = row["repository"], row["commit"]
+        case_folder = folder / f"{repository.replace('/', '-')}-{commit[:8]}"
+        export_files(clones / repository, f"{commit}^", row["paths"], case_folder / "old")
+        export_files(clones / repository, commit, row["paths"], case_folder / "new")
+        write_label(row, case_folder / "label.json")
+
+
+def export_files(clone: Path, revision: str, pattern: str, folder: Path) -> None:
+    """Copy the files of a revision whose whole paths match a regular expression to a folder."""
+    listing = run_git(clone, "ls-tree", "-r", "-z", "--name-only", revision)
+    for path in listing.decode(errors="replace").split("\0"):
+        if re.fullmatch(pattern, path):
+            target = folder / path
+            target.parent.mkdir(parents=True, exist_ok=True)
+            target.write_bytes(run_git(clone, "cat-file", "blob", f"{revision}:{path}"))
+
+
+def run_git(clone: Path, *arguments: str) -> bytes:
+    """Return the output of a Git command. Raise ValueError if the command fails."""
+    process = subprocess.run(("git", "-C", str(clone), *arguments), capture_output=True, check=False)
+    if process.returncode != 0:
+        problem = process.stderr.decode(errors="replace").strip()
+        raise ValueError(f"{clone}: {problem}; clone the repository there with its full history")
+    return process.stdout
+
+
+def write_label(row: Mapping[str, str], target: Path) -> None:
+    """Write label.json for a row of the list, in which a line has the form ``new/alder.cfg:14``."""
+    lines = []
+    for location in row["lines"].split():
+        path, _, number = location.rpartition(":")
+        side, _, file = path.partition("/")
+        lines.append({"side": side, "file": file, "line": int(number)})
+    label = {
+        "repository": row["repository"],
+        "commit": row["commit"],
+        "label": row["label"],
+        "reason": row["reason"],
+        "lines": lines,
+    }
+    target.write_text(json.dumps(label, indent=2) + "\n", encoding="utf-8")
 
 
 def load_case(folder: Path) -> Case:
@@ -205,12 +261,15 @@ def main(arguments: Sequence[str] | None = None) -> int:
     """Run the benchmark, and return 1 if a requirement is not met."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("folder", type=Path, metavar="FOLDER", help="the folder of labelled commits")
+    parser.add_argument("--clones", type=Path, metavar="CLONES", help="build FOLDER from these clones first")
     parser.add_argument("--jobs", type=int, default=1, metavar="N", help="parallel checks (default: 1)")
     parser.add_argument("--quiet", action="store_true", help="print only totals, without naming any commit")
     options = parser.parse_args(arguments)
     if options.jobs < 1:
         parser.error("--jobs must be at least 1")
     try:
+        if options.clones is not None:
+            build_cases(SAMPLE, options.clones, options.folder)
         cases = [load_case(path) for path in sorted(options.folder.glob("[!.]*")) if path.is_dir()]
     except ValueError as error:
         parser.error(str(error))

@@ -3,11 +3,20 @@
 from __future__ import annotations
 
 import json
+import subprocess
 from pathlib import Path
 
 import pytest
 
-from benchmarks.accuracy.change_history import Case, Result, main, score, unmet_requirements
+from benchmarks.accuracy.change_history import (
+    Case,
+    Result,
+    build_cases,
+    load_case,
+    main,
+    score,
+    unmet_requirements,
+)
 
 SWITCH = """\
 hostname alder
@@ -45,6 +54,37 @@ def test_correctly_checked_commits_meet_the_requirements(
     output = capsys.readouterr().out
     assert code == 0, output
     assert "disruptive commits that fail with the right line: 1 of 1 (100.0%)" in output
+
+
+def test_cases_are_built_from_a_list_and_a_clone(tmp_path: Path) -> None:
+    clone = tmp_path / "clones/owner/site"
+    (clone / "configs").mkdir(parents=True)
+    git = ("git", "-C", str(clone), "-c", "user.name=test", "-c", "user.email=test@example.org")
+    subprocess.run((*git, "init", "-q"), check=True)
+    (clone / "notes.txt").write_text("Not a configuration.")
+    for text in (SWITCH, f"{SWITCH} shutdown\n"):
+        (clone / "configs/alder.cfg").write_text(text)
+        subprocess.run((*git, "add", "."), check=True)
+        subprocess.run((*git, "commit", "-q", "-m", "Edit"), check=True)
+    sample = tmp_path / "sample.tsv"
+    sample.write_text(
+        "repository\tcommit\tpaths\tlabel\tlines\treason\n"
+        "owner/site\tHEAD\tconfigs/.*\tdisruptive\tnew/configs/alder.cfg:11\tInvented.\n"
+    )
+
+    build_cases(sample, tmp_path / "clones", tmp_path / "cases")
+
+    case = load_case(tmp_path / "cases/owner-site-HEAD")
+    assert case.lines == {("new/configs/alder.cfg", 11)}
+    assert (case.folder / "old/configs/alder.cfg").read_text() == SWITCH
+    assert (case.folder / "new/configs/alder.cfg").read_text() == f"{SWITCH} shutdown\n"
+    assert not (case.folder / "new/notes.txt").exists()
+
+
+def test_missing_clone_is_rejected(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    with pytest.raises(SystemExit):
+        main([str(tmp_path / "cases"), "--clones", str(tmp_path / "clones")])
+    assert str(tmp_path / "clones") in capsys.readouterr().err
 
 
 def test_unknown_label_is_rejected(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
