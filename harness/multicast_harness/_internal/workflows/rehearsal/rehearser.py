@@ -346,9 +346,10 @@ def _describe_error(error: Exception, backend: str) -> str:
         case ScenarioError():
             return f"a lab cannot run these steps: {error.problems[0].message}"
         case HostRefusedError() | RuleRejectedError() if backend != backends.VIRTUAL:
+            problem, _, _ = str(error).partition("; fix: ")
             return (
-                "the steps were only predicted, because this host's kernel cannot build the replica; "
-                "run mcast kernel build"
+                "the steps were only predicted, because this host's kernel cannot build the replica "
+                f"({problem}); run mcast kernel build"
             )
         case HostError():
             return f"the steps were only predicted, because {error.missing}; fix: {error.cure}"

@@ -145,7 +145,7 @@ class _ProgressReporter:
     def show_time(self, event: Event) -> None:
         """Report the progress of a lab, and ignore its other events."""
         if isinstance(event, Progress):
-            self._on_progress(f"{self._activity}: {event.at_s:.0f} of {event.of_s:.0f} s")
+            self._on_progress(f"{self._activity}: {min(event.at_s, event.of_s):.0f} of {event.of_s:.0f} s")
 
 
 def _describe_abort(outcome: RehearsalOutcome, error: BaseException) -> Unverified:
