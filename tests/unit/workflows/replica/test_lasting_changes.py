@@ -336,6 +336,18 @@ def test_moved_node_gets_one_fix_for_its_address_and_its_file():
     assert (reset.lasting.cited, reset.lasting.lines) == ((3,), ("address 10.0.0.11/24",))
 
 
+def test_lasting_change_of_a_moved_address_includes_the_corrected_prefix_length():
+    outputs = {
+        "ip -d address": link("eno1") + link("eno2", address="10.0.0.1N/25"),
+        INTERFACES: STANZA.replace("eno1", "eno2").replace("/24", "/25"),
+    }
+    added = "ip address add 10.0.0.11/24 dev eno1"
+    host = compare(outputs)[0]
+    lasting = next(each.reset.lasting for each in host.suspects if added in commands(each.reset))
+    assert lasting.cited == (3,)
+    assert "10.0.0.11/24" in lasting.text
+
+
 @pytest.mark.parametrize(("method", "cited"), [("auto", (7,)), ("manual", ())])
 def test_static_address_in_a_dhcp_profile_needs_a_lasting_change(method, cited):
     profile = "[connection]\nid=eno1\ntype=ethernet\ninterface-name=eno1\n[ipv4]\naddress1=10.0.0.1N/24\n"

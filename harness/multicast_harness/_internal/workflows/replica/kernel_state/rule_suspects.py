@@ -100,23 +100,32 @@ def _harmful_rules(rules: Sequence[RuleLine], peer_rules: set[_RuleKey]) -> Iter
     """Yield the rules of a listing that could stop packets, each with its text without that effect."""
     chains = {rule.place for rule in rules}
     peer_chains = {chain for chain, _ in peer_rules}
-    last_accepts = {}  # The number of the last line in each chain that may accept packets.
-    for rule in rules:
-        if not rule.actions.isdisjoint(_PASSING):
-            last_accepts[rule.place] = rule.line
+    last_accepts = _last_accepting_lines(rules)
     for rule in rules:
         is_shared = (rule.place, rule.bare) in peer_rules
-        # A return that peers have too is the firewall's design. The drop that follows it is the suspect.
+        is_jump = bool(rule.targets & chains)
+
+        # A return or goto is harmful if it skips a later accept rule. If the peers have it too, it is part of
+        # the firewall's design, and the drop that follows it is the suspect.
         precedes_accept = rule.line < last_accepts.get(rule.place, 0)
-        is_jump = not rule.targets.isdisjoint(chains)
-        may_skip_accept = precedes_accept and not is_shared
-        harmless_text = _reset(rule, is_jump=is_jump, skips=may_skip_accept)
+        harmless_text = _reset(rule, is_jump=is_jump, skips=precedes_accept and not is_shared)
+        has_harmful_effect = harmless_text != rule.text
+
         # If the peers have the target chain too, then the jump is the difference, and not the chain.
-        is_unusual_jump = not is_shared and not rule.targets.isdisjoint(peer_chains)
-        if harmless_text == rule.text and is_unusual_jump:
-            harmless_text = disable_rule(rule.text)
-        if harmless_text != rule.text:
+        jumps_to_peer_chain = bool(rule.targets & peer_chains)
+        if has_harmful_effect:
             yield rule, harmless_text
+        elif jumps_to_peer_chain and not is_shared:
+            yield rule, disable_rule(rule.text)
+
+
+def _last_accepting_lines(rules: Sequence[RuleLine]) -> dict[tuple[str, ...], int]:
+    """Return the number of the last line in each chain that may accept packets."""
+    lines: dict[tuple[str, ...], int] = {}
+    for rule in rules:
+        if rule.actions & _PASSING:
+            lines[rule.place] = rule.line
+    return lines
 
 
 def _rank(rule: RuleLine, *, is_shared: bool) -> tuple[bool, ...]:

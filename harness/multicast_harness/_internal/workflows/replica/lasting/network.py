@@ -267,7 +267,12 @@ def _address(node: RecordedNode, change: DeviceChange) -> LastingChange | None:
     if deleted and new_interface == old_interface:
         return replace_address(node, old_interface, old=deleted, new=added)
     if deleted:
-        text = f"move {deleted} to {new_interface}" if added else f"remove {deleted} from {old_interface}"
+        if not added:
+            text = f"remove {deleted} from {old_interface}"
+        elif added == deleted:
+            text = f"move {deleted} to {new_interface}"
+        else:
+            text = f"replace {deleted} on {old_interface} with {added} on {new_interface}"
         correction = _correct_address_line(node, old_interface, deleted, text)
         if correction is not None:
             return correction
