@@ -368,15 +368,19 @@ class DeliberateMoves:
         """Return whether a host still reaches the gateway in the subnet of an old address, if it had one."""
         if not _has_gateway(host, address):
             return True
-        new_host = self._new.hosts[host.name]
+        new_host = self._new.hosts.get(host.name)
+        if new_host is None:
+            return False
         in_same_subnet = [
             entry for entry in new_host.addresses if entry.value.network == address.value.network
         ]
         if not in_same_subnet:
             return False
+        # Linux uses the first address of a subnet as the source of the packets for the gateway.
         successor = in_same_subnet[0]
         if not _has_gateway(new_host, successor):
             return False
+        # The gateway itself is not traced. The paths to the peers stand in for it, so they must all work.
         has_broken_need = any(result.health is Health.BROKEN for result in self._check.after.needs.values())
         if has_broken_need:
             return False

@@ -140,8 +140,9 @@ def _with_filters(device: Device, source: Device) -> Device:
         return device
     routed = {}
     for name, interface in device.routed.items():
-        acl_in = source.routed[name].acl_in if name in source.routed else ""
-        routed[name] = replace(interface, acl_in=acl_in)
+        unfiltered = replace(interface, acl_in="", acl_out="")
+        filters = source.routed.get(name, unfiltered)
+        routed[name] = replace(interface, acl_in=filters.acl_in, acl_out=filters.acl_out)
     return replace(
         device,
         acls=source.acls,

@@ -40,15 +40,16 @@ from multicast_harness._internal.site.firewall import IP_TOOLS, ListedRule, Tabl
 from multicast_harness._internal.workflows.change_check.blame import Culprit
 from multicast_harness._internal.workflows.change_check.line_diff import CLUSTER_ONLY, Unverified
 from multicast_harness._internal.workflows.change_check.losses import ConnectivityLoss
-from multicast_harness._internal.workflows.change_check.switches.access_lists import CLUSTER_TCP_PORTS
+from multicast_harness._internal.workflows.change_check.switches.service_ports import (
+    CLIENT_PORTS,
+    CLUSTER_TCP_PORTS,
+    CLUSTER_UDP_PORTS,
+)
 
 _Finding = ConnectivityLoss | Unverified | Assumption
 _LineKey = tuple[Hashable, str, str]
 """The table of a line, its text, and the text of the rule that starts on it."""
-_CLIENT_PORTS = ((32768, 60999),)
 _LOGIN_PORTS = (22, 8006)
-_CLUSTER_UDP_PORTS = (53, 111, 123, 161, 500, 623, 2049, 4500, 4789, 6081, 51820)
-"""The UDP ports that clusters need but that are not simulated: DNS, NFS, NTP, fence devices and tunnels."""
 _NOT_CHECKED = "TCP services are not checked"
 _OUTBOUND = (
     "the firewall drops outgoing or forwarded TCP connections, which fencing, storage or guests may need"
@@ -407,7 +408,7 @@ def _simulated_traffic() -> list[FirewallRule]:
     sent = NameCondition(field=Field.IN_INTERFACE, names=("",))
     received = NameCondition(field=Field.OUT_INTERFACE, names=("",))
     local = AnyOf(options=((sent,), (received,)))
-    udp = (local, exactly(Field.PROTOCOL, UDP), _other_services(_CLUSTER_UDP_PORTS))
+    udp = (local, exactly(Field.PROTOCOL, UDP), _other_services(CLUSTER_UDP_PORTS))
     igmp = (local, exactly(Field.PROTOCOL, IGMP))
     return [FirewallRule(text=CLUSTER_ONLY, conditions=udp), FirewallRule(text=CLUSTER_ONLY, conditions=igmp)]
 
@@ -417,7 +418,7 @@ def _outbound() -> AnyOf:
     # A packet for the host itself has no output interface.
     arrives = NameCondition(field=Field.OUT_INTERFACE, names=("",))
     leaves = replace(arrives, negated=True)
-    from_client = RangeCondition(field=Field.SOURCE_PORT, ranges=_CLIENT_PORTS)
+    from_client = RangeCondition(field=Field.SOURCE_PORT, ranges=(CLIENT_PORTS,))
     to_client = replace(from_client, field=Field.DESTINATION_PORT)
     is_not_new = NameCondition(field=Field.STATE, names=("new",), negated=True)
     requests = (leaves, from_client)
@@ -430,7 +431,7 @@ def _other_services(ports: Iterable[int]) -> AnyOf:
     requests = exactly(Field.DESTINATION_PORT, *ports)
     replies = (
         replace(requests, field=Field.SOURCE_PORT),
-        RangeCondition(field=Field.DESTINATION_PORT, ranges=_CLIENT_PORTS),
+        RangeCondition(field=Field.DESTINATION_PORT, ranges=(CLIENT_PORTS,)),
         NameCondition(field=Field.STATE, names=("new",), negated=True),
     )
     return AnyOf(options=((requests,), replies), negated=True)

@@ -171,7 +171,10 @@ def _device_folder(name: str) -> str:
 
 
 def _added_file(name: str, originals: Mapping[str, Member]) -> Member:
-    """Return an empty file that belongs to the same host as the files of OLD in its folder."""
+    """Return a new file that belongs to the same host as the files of OLD in its folder.
+
+    The caller must replace its text.
+    """
     root = _device_folder(name)
     added = Member(name=name, opener=from_disk(Path(name)))
     for sibling_name, sibling in originals.items():

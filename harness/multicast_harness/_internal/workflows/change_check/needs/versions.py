@@ -423,7 +423,7 @@ class _Resolver:
         return {kind: frozenset(names) for kind, names in nodes.items()}
 
     def _shared_addresses(self, site: Site) -> Iterator[SharedAddress]:
-        """Yield each virtual address of keepalived once, with the interfaces of all hosts that share it."""
+        """Yield each virtual address of keepalived once per transport, with the interfaces of its hosts."""
         by_address: dict[tuple[str, bool], dict[str, str]] = {}
         for virtual in site.virtual_addresses:
             is_unicast = bool(virtual.peers)

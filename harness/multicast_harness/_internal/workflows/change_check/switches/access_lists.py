@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import ip_network
 
+from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.net.protocols.firewall.packet_sets import TooComplexError, describe_packet
 from multicast_harness._internal.site.access_lists import (
     denies,
@@ -18,22 +19,14 @@ from multicast_harness._internal.workflows.change_check.line_diff import Setting
 from multicast_harness._internal.workflows.change_check.losses import ConnectivityLoss
 from multicast_harness._internal.workflows.change_check.switches.change import SwitchChange
 from multicast_harness._internal.workflows.change_check.switches.loss_findings import Finding
-
-CLUSTER_TCP_PORTS = frozenset(
-    (
-        *(5403, 21064, 2224, 3121),  # corosync-qnetd, DLM, pcsd, Pacemaker Remote
-        *(22, 8006),  # Proxmox VE nodes use SSH and the API between each other
-        *(85, 8007),  # pvedaemon and Proxmox Backup Server
-        *(111, 2049, 3260, 3300, 6789),  # NFS, iSCSI and the Ceph monitors
-        *(139, 445, 4420, 20048, 24007),  # CIFS, NVMe over TCP, the NFS mount daemon and GlusterFS
-        *(53, 88, 389, 636),  # name resolution and authentication
-        *(3366, 3367, 3370, 3371),  # LINSTOR
-        *range(6800, 7569),  # the other Ceph daemons
-        *range(7788, 7800),  # DRBD
-        *(16509, 16514, *range(49152, 49216), *range(60000, 60051)),  # live migration of guests
-    )
+from multicast_harness._internal.workflows.change_check.switches.service_ports import (
+    CLIENT_PORTS,
+    CLUSTER_TCP_PORTS,
+    CLUSTER_UDP_PORTS,
 )
+
 _PERMIT_ALL = AclEntry(action="permit")
+_ALL_PORTS = (0, 65535)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -81,7 +74,7 @@ class StricterList:
     def keeps_other_traffic(self) -> bool:
         """Whether the change leaves the cluster's traffic that is not simulated unaffected.
 
-        Entries for UDP, IGMP, multicast and TCP ports that clusters do not use are ignored in the comparison.
+        The comparison ignores entries for IGMP, for multicast, and for ports that no other service uses.
         """
         before = list(_general_entries(self.old))
         after = list(_general_entries(self.new))
@@ -151,9 +144,35 @@ def _general_entries(entries: Sequence[AclEntry]) -> Iterator[AclEntry]:
     """Yield the entries that may match cluster traffic which is not simulated, such as storage traffic."""
     for entry in entries:
         is_multicast = bool(entry.destination) and ip_network(entry.destination, strict=False).is_multicast
-        is_simulated = is_multicast or entry.protocol in {"udp", "igmp"}
-        if not is_simulated and not _is_unrelated_tcp(entry):
+        is_simulated = is_multicast or entry.protocol == "igmp"
+        if not is_simulated and not _is_unrelated_udp(entry) and not _is_unrelated_tcp(entry):
             yield entry
+
+
+def _is_unrelated_udp(entry: AclEntry) -> bool:
+    """Return whether a UDP entry matches neither requests nor replies of a service such as DNS or NFS."""
+    if entry.protocol != "udp":
+        return False
+    packets = matched_packets(entry)
+    sources = packets.get(Field.SOURCE_PORT, _ALL_PORTS)
+    destinations = packets.get(Field.DESTINATION_PORT, _ALL_PORTS)
+    from_service = _includes_udp_service(sources)
+    to_service = _includes_udp_service(destinations)
+    # Tunnels and NTP can use the port of the service at both ends.
+    matches_requests = to_service and (from_service or _includes_client(sources))
+    matches_replies = from_service and _includes_client(destinations)
+    return not matches_requests and not matches_replies
+
+
+def _includes_udp_service(ports: tuple[int, int]) -> bool:
+    first, last = ports
+    return any(first <= port <= last for port in CLUSTER_UDP_PORTS)
+
+
+def _includes_client(ports: tuple[int, int]) -> bool:
+    first, last = ports
+    first_client, last_client = CLIENT_PORTS
+    return first <= last_client and last >= first_client
 
 
 def _is_unrelated_tcp(entry: AclEntry) -> bool:
