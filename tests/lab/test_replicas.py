@@ -16,6 +16,7 @@ from multicast_harness._internal.engine.netns.linux.userns import has_capabiliti
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.workflows.case.run import CaseInterrupt
+from multicast_harness._internal.workflows.replica import cluster_runs
 from multicast_harness._internal.workflows.replica.budget import Budget, OutOfTimeError
 
 pytestmark = [
@@ -96,6 +97,13 @@ def test_routing_rule_is_found_fixed_and_written_as_a_scenario(archives, tmp_pat
     assert "ip route add blackhole 192.0.2.0/24" in bulk
     fault, fixed = build_all(scenario)
     assert (len(fault.expectations), len(fixed.expectations)) == (2, 2)
+
+
+def test_fix_is_not_verified_by_the_built_in_cluster_node(archives, monkeypatch):
+    monkeypatch.setattr(cluster_runs, "has_corosync", lambda: False)
+    report = diagnose_case(archives / "corosync-rule", within_s=0).report
+    assert report.replica.status == "reproduced"
+    assert (report.fix.tested_in, report.fix.is_verified) == ("replica", False)
 
 
 def test_host_that_answers_no_arp_request_is_found_although_it_works_at_first(archives):

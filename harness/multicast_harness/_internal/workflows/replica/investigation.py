@@ -99,6 +99,12 @@ class Investigation:
         return isinstance(self.daemon, Keepalived)
 
     @property
+    def has_stand_in_daemon(self) -> bool:
+        """Whether the built-in cluster node or probes run in place of the site's corosync or keepalived."""
+        needs_daemon = isinstance(self.daemon, Corosync) or self.replica.application.keepalived is not None
+        return needs_daemon and not self.runs_real_daemon
+
+    @property
     def assumptions(self) -> tuple[Assumption, ...]:
         """The differences between the replica and the real network."""
         code = AssumptionCode.REPLICA_STAND_IN
@@ -129,7 +135,7 @@ class Investigation:
         if isinstance(self.daemon, Corosync) and not self.runs_real_daemon:
             reason = self.daemon.runs.why_built_in
             yield f"corosync {reason}, so the built-in cluster node stands in for it, {untested}"
-        elif self.replica.application.keepalived is not None and not self.runs_real_daemon:
+        elif self.has_stand_in_daemon:
             yield f"keepalived is not installed on this machine, so probes stand in for it, {untested}"
 
 

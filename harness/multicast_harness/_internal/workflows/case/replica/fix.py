@@ -42,7 +42,8 @@ def replica_fix(
     if not findings.heals:
         remaining.append("a further fault, because the replica is not healthy after this fix")
     on_hosts = [(suspect, change) for suspect, change in findings.corrections if change.on_switch is None]
-    is_certain = is_conclusive and not investigation.omissions and not investigation.is_ambiguous
+    has_gaps = bool(investigation.omissions) or investigation.has_stand_in_daemon
+    is_certain = is_conclusive and not has_gaps and not investigation.is_ambiguous
     switch_steps, switch_edits = _switch_changes(investigation)
     notes = [*findings.doubts, *_notes(investigation)]
     return CaseFix(
@@ -127,8 +128,8 @@ def _notes(investigation: Investigation) -> Iterator[str]:
         yield f"the site is too large to test all other traffic; the test left out {join_names(unchecked)}"
     if investigation.is_ambiguous:
         yield "the fix is not verified, because it helps only if the switches snoop; add their configurations"
-    if isinstance(investigation.daemon, Corosync) and not investigation.runs_real_daemon:
-        yield "the fix was tested with the built-in cluster node, and not with corosync"
+    if investigation.has_stand_in_daemon:
+        yield f"the fix is not verified, because it was tested with a stand-in for {name}"
     for suspect in investigation.findings.latent:
         yield (
             f"on {suspect.host}, {suspect.text} did not cause this fault, but it drops traffic that {name} "
