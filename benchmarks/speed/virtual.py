@@ -1,6 +1,6 @@
 """Compare scenario run times in virtual time, in real-time labs and in the model.
 
-python benchmarks/speed/virtual.py [--rounds 5] [--kernel 6.1] [--all] [FILE::VARIANT]
+python benchmarks/speed/virtual.py [--rounds 5] [--kernel VERSION_OR_FILE]... [--all] [FILE::VARIANT]
 
 Without a file argument, the benchmark runs the first scenario in the README, and a ten-minute version of it
 with a querier and 64 nodes. "first" is a separate command, which includes booting the kernel. "next" is a
@@ -8,7 +8,8 @@ subsequent run in the same command, which reuses the kernel. Both are limited to
 benchmark instead times all of scenarios/ on all cores.
 
 The backends alternate. Medians are printed, together with the ratio of the virtual backend's time to the
-netns backend's time. Build the kernel with `mcast kernel build` first.
+netns backend's time. Build the kernel with `mcast kernel build` first. Repeat --kernel to compare several
+kernels. Each kernel then has a column, and the ratio is that of the first kernel.
 """
 
 from __future__ import annotations
@@ -23,6 +24,7 @@ import time
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
+from multicast_harness._internal.engine.kernels import cache
 from multicast_harness._internal.engine.runner.pool import Pool
 from multicast_harness._internal.engine.runner.session import RunRequest
 from multicast_harness._internal.plan.build import build_all
@@ -70,20 +72,22 @@ def of_the_readme(folder: Path) -> tuple[str, str]:
 
 def show(label: str, times: Iterable[Sequence[float]]) -> None:
     medians = [statistics.median(samples) for samples in times]
-    print(
-        f"{label:30}" + "".join(f"{median:8.2f} s" for median in medians) + f"{medians[0] / medians[1]:8.2f}"
-    )
+    first_kernel_s, *_, netns_s, _model_s = medians
+    columns = "".join(f"{median:14.2f} s" for median in medians)
+    print(f"{label:30}{columns}{first_kernel_s / netns_s:8.2f}", flush=True)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("file", nargs="?")
     parser.add_argument("--rounds", type=int, default=5)
-    parser.add_argument("--kernel", help="kernel version (default: the newest)")
+    parser.add_argument("--kernel", action="append", help="kernel version or file (default: the newest)")
     parser.add_argument("--all", action="store_true")
     given = parser.parse_args()
-    backends = (f"virtual:{given.kernel}" if given.kernel else "virtual", "netns", "model")
-    print(f"{'':30}   virtual     netns     model   ratio")
+    kernels = [cache.find(wanted) for wanted in given.kernel or [""]]
+    backends = [f"virtual:{kernel}" for kernel in kernels] + ["netns", "model"]
+    titles = [cache.release(kernel) for kernel in kernels] + ["netns", "model"]
+    print(" " * 30 + "".join(f"{title:>16}" for title in titles) + "   ratio")
     with tempfile.TemporaryDirectory(prefix="mcast-virtual-times-") as made:
         folder = Path(made)
 
