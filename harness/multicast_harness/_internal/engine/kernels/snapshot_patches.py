@@ -132,4 +132,13 @@ static int set_snapshot(const char *text, const struct kernel_param *parameter)
 module_param_call(snapshot, set_snapshot, param_get_int, &snapshot_number, 0600);
 """,
     ),
+    # Linux 7.3 aligns its BSS to four pages, which can leave unmapped pages before it. Copy the data and the
+    # BSS separately. In Linux 6.1, setup_physmem() has another parameter, so the pattern does not match.
+    Change(
+        file="arch/um/kernel/physmem.c",
+        old=r"^(void __init setup_physmem\(.*\n\s*unsigned long len\)\n(?:.*\n)*?).*_end - __init_end.*$",
+        new=r"""\1		copy_range((unsigned long)__init_end, _edata - __init_end, is_restore);
+		copy_range((unsigned long)__bss_start, _end - __bss_start, is_restore);""",
+        only_some=True,
+    ),
 )

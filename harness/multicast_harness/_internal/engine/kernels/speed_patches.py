@@ -162,6 +162,14 @@ int guess_page_fault(unsigned long address, unsigned long ip, int is_mapped)
 
 \g<0>""",
     ),
+    # Linux 7.3 has no is_cow_mapping(), so test the flags directly. In Linux 6.1, the fault handlers have no
+    # parameter "mc", so the pattern does not match.
+    Change(
+        file="arch/um/kernel/trap.c",
+        old=r"is_cow_mapping\(vma->vm_flags\)(?=[\s\S]*void \*mc\))",
+        new="(vma->vm_flags & (VM_SHARED | VM_MAYWRITE)) == VM_MAYWRITE",
+        only_some=True,
+    ),
     Change(
         file="arch/um/kernel/trap.c",
         old=r"^\tdo \{\n\t\tvm_fault_t fault;$",
