@@ -457,3 +457,10 @@ def test_small_mtu_of_an_unused_bond_member_is_a_risk():
     causes = diagnose(link("eth1", mtu=1400)(HEALTHY))
     assert [cause.key for cause in causes if cause.is_risk] == ["mtu-mismatch"]
     assert not any(cause.kind.fault for cause in causes)
+
+
+@pytest.mark.parametrize("lengths", [(24, 32), (32, 24)])
+def test_ring_address_with_a_second_prefix_length_is_not_blamed(lengths):
+    addresses = tuple(f"10.78.0.2/{length}" for length in lengths)
+    causes, _ = diagnosed(cut("1"), link("eth2", addresses=addresses))
+    assert "address-missing" not in {cause.key for cause in causes}

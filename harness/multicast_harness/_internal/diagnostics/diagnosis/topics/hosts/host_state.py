@@ -64,10 +64,22 @@ class HostState(HostNetwork[Interface]):
 
     @cached_property
     def addresses(self) -> dict[Address, tuple[Interface, Prefix]]:
-        """Maps each assigned address to its interface and prefix. A working interface takes precedence."""
-        ordered = sorted(self.interfaces.values(), key=lambda interface: interface.is_working)
-        prefixes = ((link, ip_interface(text)) for link in ordered for text in link.addresses or ())
-        return {prefix.ip: (link, prefix) for link, prefix in prefixes}
+        """Maps each assigned address to its interface and prefix. A working interface takes precedence.
+
+        An interface can have the same address with several prefix lengths. The largest subnet then applies,
+        because the kernel has a route for each of them.
+        """
+        addresses = {}
+        for link in sorted(self.interfaces.values(), key=lambda interface: interface.is_working):
+            prefixes = [ip_interface(text) for text in link.addresses or ()]
+            largest: dict[Address, Prefix] = {}
+            for prefix in prefixes:
+                earlier = largest.get(prefix.ip)
+                if earlier is None or prefix.network.prefixlen < earlier.network.prefixlen:
+                    largest[prefix.ip] = prefix
+            for address, prefix in largest.items():
+                addresses[address] = (link, prefix)
+        return addresses
 
     @property
     def lists_all_addresses(self) -> bool:
