@@ -202,20 +202,6 @@ def test_interrupted_build_reports_cleanup_and_leaves_no_files(tmp_path):
 
 
 @pytest.mark.usefixtures("tools")
-@pytest.mark.parametrize(("major", "minor"), [(6, 12), (7, 2), (7, 3), (7, 10), (8, 0)])
-def test_source_is_rejected_from_linux_7_3_on(tmp_path, major, minor):
-    source(tmp_path)
-    makefile = tmp_path / "linux-source-6.99" / "Makefile"
-    makefile.write_text(f"VERSION = {major}\nPATCHLEVEL = {minor}\n{makefile.read_text()}")
-    if (major, minor) < (7, 3):
-        assert building.build(makefile.parent, 1, lambda _: None).path.exists()
-    else:
-        with pytest.raises(HostError, match=f"Linux {major}.{minor} "):
-            building.build(makefile.parent, 1, lambda _: None)
-        assert not list(cache.folder().iterdir())
-
-
-@pytest.mark.usefixtures("tools")
 def test_source_without_required_option_is_rejected_before_compilation(tmp_path):
     without = "sed -i /TIME_TRAVEL/d $(O)/.config"
     with pytest.raises(LabError, match="options that labs require: CONFIG_UML_TIME_TRAVEL_SUPPORT"):

@@ -40,9 +40,6 @@ SOURCES = Path("/usr/src")
 """The folder in which Debian's linux-source-* packages install their archives."""
 _NEEDED = {"gcc": "gcc", "make": "make", "flex": "flex", "bison": "bison", "bc": "bc", "xz": "xz-utils"}
 """The required programs and the Debian packages that provide them."""
-_FIRST_REJECTED_VERSION = (7, 3)
-"""Linux 7.3 builds and replays exactly, but a lab's LACP bond does not recover from a restart of its node."""
-_VERSION = re.compile(r"^VERSION = (\d+)\nPATCHLEVEL = (\d+)$", re.MULTILINE)
 _LAST_LINES = 15
 _COMPILED = re.compile(r"^\s+(?:CC|AS|LD|AR)\s+(\S+)")
 
@@ -121,7 +118,6 @@ def build(source: Path | None, jobs: int, tell: ProgressCallback) -> Kernel:
     with workspace as made, ExitStack() as before_removal:
         before_removal.callback(tell, "removing the build folder")
         tree = (_copied if wanted.is_dir() else _unpacked)(wanted, Path(made), tell)
-        _require_supported_version(tree)
         change(tree, CHANGES)
         output = Path(made) / "output"
         output.mkdir()
@@ -156,20 +152,6 @@ def _copied(source: Path, folder: Path, tell: ProgressCallback) -> Path:
     tree = folder / "source"
     _run(("cp", "-a", "--reflink=auto", "--", str(source.resolve()), str(tree)))
     return tree
-
-
-def _require_supported_version(tree: Path) -> None:
-    """Raise HostError if the source is too new for labs to give correct results."""
-    try:
-        found = _VERSION.search((tree / "Makefile").read_text(encoding="utf-8", errors="replace"))
-    except OSError as error:
-        raise LabError(f"not a Linux source tree: {error}") from error
-    if found and _numbers(found[0]) >= _FIRST_REJECTED_VERSION:
-        raise HostError(
-            f"Linux {found[1]}.{found[2]} is not supported: since Linux 7.3, labs with LACP bonds can give "
-            "wrong results",
-            f"run {cache.BUILD} --source with the source of an older kernel, preferably Linux 6.1",
-        )
 
 
 def _missing_options(options: Path, config: Path, tree: Path) -> list[str]:

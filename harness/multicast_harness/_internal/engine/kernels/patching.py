@@ -43,7 +43,7 @@ def change(tree: Path, changes: Iterable[Change]) -> None:
         if (found > 1 and not patch.everywhere) or not (found or patch.only_some):
             raise LabError(
                 f"cannot patch this kernel source: {patch.file} differs from the supported versions, Linux "
-                "6.1 to 7.2"
+                "6.1 to 7.3"
             )
         path.unlink()  # it may be a link into the user's source tree
         path.write_text(text, encoding="utf-8")

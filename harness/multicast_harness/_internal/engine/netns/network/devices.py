@@ -555,6 +555,7 @@ class Devices:
             self._wait_for_addresses((host,))
             self.set_cable(ends, up=up)
         self._live_ports.restart(name)
+        self._bonds.interrupt_lacp(name)
         self._neighbours.add_to((name,))
         self._state.restore_routes(host)
         if (emulated := self._helpers.emulated.get(name)) is not None:

@@ -116,6 +116,19 @@ class KernelBonds:
             carriers = [is_up(*link.a) and is_up(*link.b) for link in self._plan.links if link.a[0] == name]
             self._fabric.bundles.set_carriers(self._end_of(bond), carriers)
 
+    def interrupt_lacp(self, host: str) -> None:
+        """Keep the members of a host's LACP bond down until the link monitor has noticed a restart.
+
+        If the monitor misses a brief loss of carrier, the kernel never selects an aggregator again.
+        """
+        for bond in self._negotiating:
+            end = self._end_of(bond)
+            device, _ = end
+            if device == host:
+                self._fabric.bundles.set_end(end, up=False)
+                due_s = self._loop.now() + bond.options.miimon_s + LACP_TICK_S
+                self._loop.call_at(due_s, partial(self._fabric.bundles.set_end, end, up=True))
+
     def when_in_effect(self, port: End, notify: Callable[[], None], *, up: bool) -> None:
         """Call ``notify`` for a change of a port. An aggregated bundle is up only once it uses a member."""
         end = self._fabric.link_end(*port)
