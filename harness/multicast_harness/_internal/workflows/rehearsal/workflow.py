@@ -130,6 +130,10 @@ def _choose_lab(request: RehearsalRequest) -> _LabChoice:
         return _LabChoice(obstacles=(_only_predicted(error.missing),), error=error)
 
 
+_START_UP_S = 2.0
+"""The time in which a lab records its initial state."""
+
+
 class _ProgressReporter:
     """Reports the current activity, and adds the time that its lab has reached."""
 
@@ -144,7 +148,12 @@ class _ProgressReporter:
 
     def show_time(self, event: Event) -> None:
         """Report the progress of a lab, and ignore its other events."""
-        if isinstance(event, Progress):
+        if not isinstance(event, Progress):
+            return
+        if event.at_s < _START_UP_S:
+            # A lab reports its time only with its records, and it can first wait for minutes without any.
+            self._on_progress(f"{self._activity}: waiting for the first event in a run of {event.of_s:.0f} s")
+        else:
             self._on_progress(f"{self._activity}: {min(event.at_s, event.of_s):.0f} of {event.of_s:.0f} s")
 
 
