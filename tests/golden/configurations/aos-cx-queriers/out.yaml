@@ -77,6 +77,7 @@ device:
     port_mode: trunk
     native: 1
     allowed: 44,50
+    mtu: 9198
     to: core
   - lag: lag 20
     members: none

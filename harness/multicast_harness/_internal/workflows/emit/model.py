@@ -159,7 +159,8 @@ class Platform:
     ``of_vlans`` is true if the commands are for switches with VLANs and a separate file covers switches
     without VLANs. ``snoops_first`` is true if the querier can be configured only after snooping is enabled.
     ``no_querier`` explains why the platform has no querier. ``mtu_header`` is the number of bytes that the
-    platform's MTU setting counts in addition to the IP packet.
+    platform's MTU setting counts in addition to the IP packet. ``mtu_on_members`` is true if a LAG has no
+    MTU command, so that its members must be configured instead.
     """
 
     __pydantic_config__: ClassVar[ConfigDict] = ConfigDict(extra="forbid", str_strip_whitespace=True)
@@ -178,6 +179,7 @@ class Platform:
     snoops_first: bool = False
     no_querier: str = ""
     mtu_header: int = 0
+    mtu_on_members: bool = False
 
     def ways(self, kind: Kind) -> tuple[Procedure, ...]:
         """Return the platform's procedures for a kind of configuration change, with verified procedures

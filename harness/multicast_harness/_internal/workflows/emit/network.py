@@ -194,6 +194,9 @@ def _part(
         reason = f'profile "{switch.profile}" has no command templates; use --platform to select a platform'
         steps = Steps(steps=(), without=(reason,) if after or before else ())
         return DeviceCommands(devices=devices, title=switch.profile, platform=None, steps=steps)
+    if platform.mtu_on_members:
+        before = _move_mtus_to_members(before, switch)
+        after = _move_mtus_to_members(after, switch)
     vlans = switch.vlans or {}
     names = {number: vlan.name for number, vlan in vlans.items() if vlan.name is not None}
     units = {number: number for number in vlans if running is not None and _has_address(running, number)}
@@ -319,6 +322,18 @@ def _keep_addresses(before: Settings, after: Settings, old: Switch) -> None:
         setting = Setting(key="querier.address", vlan=number)
         if address is not None and setting in after:
             before.setdefault(setting, str(address))
+
+
+def _move_mtus_to_members(settings: Settings, switch: Switch) -> Settings:
+    """Return the settings with the MTU of each LAG on those members that have no MTU of their own."""
+    moved = dict(settings)
+    for name, port in switch.ports.items():
+        of_lag = Setting(key="mtu", port=name)
+        if port.members and of_lag in moved:
+            mtu = moved.pop(of_lag)
+            for member in port.members:
+                moved.setdefault(Setting(key="mtu", port=member), mtu)
+    return moved
 
 
 def _complete_mtus(before: Settings, after: Settings, old: Network, new: Network) -> None:

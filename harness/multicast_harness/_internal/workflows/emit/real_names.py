@@ -16,6 +16,8 @@ def with_port_names(settings: Settings, network: Network, name: str, switch: Swi
     those are known.
     """
     labels = {label: label for label in switch.ports}
+    for port in switch.ports.values():
+        labels |= {member: member for member in port.members}
     for end, neighbour in _link_ends(network):
         device, _, label = end.partition(":")
         if device == name and label in switch.ports:

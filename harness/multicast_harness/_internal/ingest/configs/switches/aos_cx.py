@@ -3,7 +3,7 @@
 The syntax follows running configurations of releases 10.08 to 10.16 and the 10.x multicast guides. ``ip igmp
 snooping enable`` enables snooping in a VLAN, and snooping is on by default since 10.16. The querier belongs
 to the VLAN interface. It requires ``ip igmp enable`` and an address, and then runs unless ``no ip igmp
-querier`` is set. LAG membership is configured on the member ports.
+querier`` is set. LAG membership and the MTU are configured on the member ports.
 """
 
 from __future__ import annotations
@@ -67,6 +67,16 @@ def _read(ledger: LineCoverage, device: Device) -> None:
     device.snooping.state, device.querier.state = _default_state(device), State.DEFAULT_DISABLED
     read_each(sections(ledger, _GRAMMAR), _READERS, device, ledger)
     interfaces.assign_querier_addresses(device, is_needed=True)
+    for lag in device.lags.values():
+        _take_mtu_of_members(device, lag)
+
+
+def _take_mtu_of_members(device: Device, lag: Port) -> None:
+    """Give a LAG the smallest MTU of its enabled members, unless one of them has the default MTU."""
+    members = [port for port in device.ports.values() if port.lag == lag.name]
+    enabled = [port for port in members if not port.is_down]
+    sizes = [port.mtu or 0 for port in enabled or members]
+    lag.mtu = min(sizes, default=0) or None
 
 
 # --- VLANs and their snooping -------------------------------------------------------------------------------
@@ -188,6 +198,8 @@ def _of_port(device: Device, port: Port, child: Statement) -> bool:
             port.mode = "routed"
         case _ if child.begins("vlan") and port.mode == "routed":
             return False  # the switch rejects VLAN commands on a routed port
+        case _ if child.begins("mtu") and port.name in device.lags:
+            return False  # only the members of a LAG have this command
         case ("lag", number) if not child.is_no:
             interfaces.add_to_lag(device, port, f"lag {number}", "")
         case ("lacp", "mode", *mode) if mode in (["active"], ["passive"]) or child.is_no:

@@ -3,6 +3,7 @@ profiles: [aruba-cx]
 typed: in configuration mode (configure terminal), then save the configuration with "write memory"
 save: write memory
 versions: [2, 3]
+mtu_on_members: true
 
 sources:
   guide: >-
