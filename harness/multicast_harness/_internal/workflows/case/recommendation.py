@@ -14,7 +14,9 @@ from multicast_harness._internal.workflows.case.reading import Reading
 from multicast_harness._internal.workflows.case.repair import Repair
 from multicast_harness._internal.workflows.case.simulation import Simulation
 
-_NOT_REPRODUCED = "the model predicts a failure that this fix removes, but it reproduced no observed symptom"
+_NOT_REPRODUCED = (
+    "this fix removes a failure that the model predicts, but was not tested on an observed symptom"
+)
 _DIRECT_RULE = (
     "in the model, a rule that accepts this traffic removes the failure; the firewall's front end would "
     "discard such a rule, so these commands change the front end instead"

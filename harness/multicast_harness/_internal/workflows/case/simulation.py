@@ -364,7 +364,7 @@ def _with_repair(result: Simulation, predicted: Forecast, reading: Reading, batc
     try:
         repair = find_repair(predicted, [cause.key for cause in reading.faults], switches, batch)
         reason = (
-            "" if repair else "none of the configuration changes that the model knows removes the failure"
+            "" if repair else "the search found no fix to simulate, so any fix comes from the other checks"
         )
     except TimeLimitError:
         repair = None
