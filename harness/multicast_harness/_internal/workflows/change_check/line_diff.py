@@ -182,7 +182,7 @@ def _settings(configuration: Configuration, outputs: Collection[int]) -> Iterato
     """Yield each setting of a configuration that may affect traffic, except for pasted command output."""
     ledger = configuration.ledger
     is_switch = bool(configuration.platform.profile)
-    sections = _indented_contexts(ledger.lines) if is_switch else {}
+    sections = indented_contexts(ledger.lines) if is_switch else {}
     for line, status, note in ledger:
         if line.number in outputs or _is_ignored(ledger, line):
             continue
@@ -219,7 +219,7 @@ def _settings(configuration: Configuration, outputs: Collection[int]) -> Iterato
                 yield line_setting(clause=clause, is_stored=is_stored, subjects=subjects)
 
 
-def _indented_contexts(lines: Sequence[Line]) -> dict[int, tuple[str, ...]]:
+def indented_contexts(lines: Sequence[Line]) -> dict[int, tuple[str, ...]]:
     """Map each line number to the lines above it that have less indentation.
 
     A line that the parser cannot split into clauses is compared in this context, so that it counts as changed

@@ -21,7 +21,9 @@ from multicast_harness._internal.workflows.change_check.line_diff import (
     SettingChange,
     changed_settings,
     ignored_lines,
+    indented_contexts,
 )
+from multicast_harness._internal.workflows.rehearsal.ordering.block_headers import shared_headers
 
 _GLOBAL_SETTINGS = ""
 """The subject of the lines that belong to neither a port nor a VLAN."""
@@ -71,8 +73,14 @@ def _changed_lines(files: _ConfigurationPair) -> tuple[ChangedLine, ...]:
     new = Switch(name="", configuration=files.new)
     ports = frozenset(changed_ports(old, new))
     ports_by_vlan = _moved_ports_by_vlan(old, new)
+    unchanged_headers = {
+        "removed": shared_headers(files.old.ledger, files.new.ledger),
+        "added": shared_headers(files.new.ledger, files.old.ledger),
+    }
     lines = []
     for change in changed_settings(files.old, files.new):
+        if change.setting.line.number in unchanged_headers.get(change.kind, ()):
+            continue
         subjects = set(change.setting.subjects)
         # On many platforms, the block of a VLAN lists its ports, but the parser records only the VLAN.
         if _lists_ports(change):
@@ -193,13 +201,19 @@ def _describe_management(old: Configuration, new: Configuration) -> Iterator[str
 
 def _describe_ignored_lines(verb: str, version: Configuration, missing_from: Configuration) -> Iterator[str]:
     """Yield an instruction for each command that only ``version`` has, and that does not affect traffic."""
-    for line in ignored_lines(version, missing_from):
+    lines = list(ignored_lines(version, missing_from))
+    if not lines:
+        return
+    unchanged_headers = shared_headers(version.ledger, missing_from.ledger)
+    contexts = indented_contexts(version.ledger.lines)
+    for line in lines:
         text = line.text.strip()
         is_command = text[0].islower()
         ends_block = text in {"exit", "quit", "end", "return"}
-        if is_command and not ends_block:
+        if is_command and not ends_block and line.number not in unchanged_headers:
             instruction = f"{verb} the line at {version.ledger.source}:{line.number}"
-            yield _with_text(instruction, quote(text))
+            headings = [quote(heading) for heading in contexts[line.number] if heading[0].isalpha()]
+            yield _with_text(instruction, ": ".join([*headings, quote(text)]))
 
 
 def _with_text(instruction: str, text: str) -> str:
