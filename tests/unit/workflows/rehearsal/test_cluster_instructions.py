@@ -16,7 +16,13 @@ from multicast_harness._internal.scenario.cluster_config.read import read
 from multicast_harness._internal.workflows.rehearsal.instructions.steps import step_instructions
 from multicast_harness._internal.workflows.rehearsal.ordering.steps import with_undo_versions
 
-from tests.unit.workflows.rehearsal.generated_sites import QUORUM_DEVICE, Site, parser_for, perform_all
+from tests.unit.workflows.rehearsal.generated_sites import (
+    QUORUM_DEVICE,
+    Site,
+    Uplink,
+    parser_for,
+    perform_all,
+)
 from tests.unit.workflows.rehearsal.test_cluster_procedures import (
     BLOCK_COROSYNC,
     FOUR,
@@ -34,7 +40,7 @@ QUORUMTOOL = """\
 Quorum information
 ------------------
 Nodes:            2
-Quorate:          Yes
+Quorate:          {answer}
 
 Votequorum information
 ----------------------
@@ -95,12 +101,37 @@ def succeeds(blocks, node, functions="", root=None):
     return True
 
 
-def tools(total=3, flags="Quorate"):
-    report = QUORUMTOOL.format(total=total, flags=flags)
+def tools(total=3, flags="Quorate", answer="Yes"):
+    report = QUORUMTOOL.format(total=total, flags=flags, answer=answer)
     return (
         f"corosync-quorumtool() {{ echo '{report}'; }}; corosync-cfgtool() {{ :; }}; systemctl() {{ :; }}\n"
         "corosync-cmapctl() { echo 'quorum.wait_for_all (u8) = 1'; }; pidof() { :; }; cmp() { :; }"
     )
+
+
+def accepted_votes(instructions, node):
+    """Return the votes with which a node of three passes its last check. Two votes give quorum."""
+    block = [block for block in instructions.checks if node in block.devices][-1]
+    reports = {total: tools(total, answer="Yes" if total > 1 else "No") for total in (1, 2, 3)}
+    return [total for total, report in reports.items() if succeeds([block], node, report)]
+
+
+def test_checks_accept_a_better_state_than_predicted_and_require_the_observed_state(tmp_path):
+    parser = parser_for(tmp_path, Site(), Site(uplinks=(Uplink(allowed="1"), Uplink())))
+    (transition,) = perform_all(parser, "apply ash")
+
+    predicted = step_instructions(transition)
+    observed = step_instructions(transition, working=frozenset({"n1", "n2", "n3"}))
+
+    assert accepted_votes(predicted, "n1") == [2, 3]
+    assert accepted_votes(predicted, "n3") == [1, 2, 3]
+    assert accepted_votes(observed, "n1") == accepted_votes(observed, "n3") == [3]
+
+
+def test_checks_require_that_stopped_nodes_are_missing(tmp_path):
+    transitions = perform_all(parser_for(tmp_path, Site()), "stop corosync on n1", "stop corosync on n2")
+
+    assert [accepted_votes(step_instructions(each), "n3") for each in transitions] == [[2], [1]]
 
 
 def test_ha_services_stay_stopped_while_corosync_starts(tmp_path):

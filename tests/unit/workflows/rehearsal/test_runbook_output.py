@@ -107,7 +107,7 @@ def test_folder_of_the_input_is_rejected_before_the_rehearsal(example):
 
 def test_change_that_no_command_performs_is_not_rehearsed(example, monkeypatch):
     complete = rehearse("running", step=["restart corosync on hv1"], lab=False)
-    monkeypatch.setattr(runbook, "step_instructions", lambda _: Instructions(obstacles=("no command",)))
+    monkeypatch.setattr(runbook, "step_instructions", lambda *_: Instructions(obstacles=("no command",)))
 
     incomplete = rehearse("running", step=["restart corosync on hv1"], lab=False)
 

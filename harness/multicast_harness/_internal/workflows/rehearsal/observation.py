@@ -70,6 +70,8 @@ class StepResult:
     deadline_s: float | None = None
     was_down: bool = False
     """Whether no node worked before the step, so that the step cannot interrupt anything."""
+    working: frozenset[str] = frozenset()
+    """The nodes that a run has shown to form one membership with quorum after the step."""
 
 
 def predict(slots: Sequence[Slot], assessments: Sequence[Assessment]) -> list[StepResult]:
@@ -170,6 +172,7 @@ class Observer:
         stalls = self._stalls(slot, running, since_s)
         was_down = bool(running) and self._excused.issuperset(running)
         problem = self._lasting_problem(slot, working, inquorate_nodes, stalls)
+        is_conclusive = not (has_hidden_split(slot.transition.after) or _prediction_stands(predicted))
         result = replace(
             predicted,
             needs=self._needs(predicted, problem),
@@ -180,6 +183,7 @@ class Observer:
             inquorate=self._periods_without_quorum(slot, running, inquorate_nodes, since_s),
             stalls=stalls,
             was_down=was_down,
+            working=frozenset(working if is_conclusive else ()),
         )
         result = self._with_fencing(result, since_s)
         harm = self._harm(result, inquorate_nodes)

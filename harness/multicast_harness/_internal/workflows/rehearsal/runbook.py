@@ -36,7 +36,9 @@ class RunbookStep:
     @cached_property
     def instructions(self) -> Instructions:
         """The commands that perform, check and undo the step."""
-        return step_instructions(self.result.slot.transition) if self.has_commands else Instructions()
+        if not self.has_commands:
+            return Instructions()
+        return step_instructions(self.result.slot.transition, self.result.working)
 
     @property
     def commands(self) -> list[CommandBlock]:

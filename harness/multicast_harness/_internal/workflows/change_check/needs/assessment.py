@@ -136,7 +136,7 @@ class Assessment:
             if not self._mismatch(first, second) and self._is_connected(first, links_of_pair):
                 connected_pairs.append((first, second))
         previous = None if self.state.previous is None else _MEMBERSHIPS[self.state.previous]
-        return derive_membership(self.state, connected_pairs, self._nodes_with_device(), previous)
+        return derive_membership(self.state, connected_pairs, self.nodes_with_device(), previous)
 
     def _link_outcomes(self) -> dict[frozenset[str], dict[int, list[ConnectionOutcome]]]:
         """Return the outcomes of corosync's connections, by their pair of nodes and then by link number."""
@@ -150,7 +150,7 @@ class Assessment:
                 links_of_pair.setdefault(need.link, []).append(self.outcome(connection))
         return links
 
-    def _nodes_with_device(self) -> set[str]:
+    def nodes_with_device(self) -> set[str]:
         """Return the nodes that may reach the quorum device."""
         nodes = set()
         for need in self._corosync:

@@ -43,8 +43,11 @@ _UNTESTED = re.compile(
 """Matches the generated commands that the runbook benchmark has never run with the real program."""
 
 
-def step_instructions(transition: StepTransition) -> Instructions:
-    """Return the commands that perform, check and undo a step."""
+def step_instructions(transition: StepTransition, working: frozenset[str] = frozenset()) -> Instructions:
+    """Return the commands that perform, check and undo a step.
+
+    ``working`` names the nodes that a lab has shown to form one membership with quorum after the step.
+    """
     instructions = Instructions()
     for write, part in _split_by_writer(transition):
         numbered_part = replace(part, undo_version=transition.undo_version)
@@ -53,7 +56,7 @@ def step_instructions(transition: StepTransition) -> Instructions:
 
     commands = _merged(instructions.commands)
     undo = _merged([*instructions.undo, *_recovery_wait(transition)])
-    checks = _merged([*instructions.checks, *health_checks(transition)])
+    checks = _merged([*instructions.checks, *health_checks(transition, working)])
 
     before, after = transition.before, transition.after
     partial_states = list(_partial_states(transition))

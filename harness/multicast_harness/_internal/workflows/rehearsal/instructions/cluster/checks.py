@@ -7,12 +7,14 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterator, Sequence
+from itertools import combinations
 
 from multicast_harness._internal.site.cluster import ClusterConfig, Program, Transport
 from multicast_harness._internal.site.corosync_keys import Trait, has_trait, split_key
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.change_check.needs.assessment import Assessment
 from multicast_harness._internal.workflows.change_check.needs.delivery import Health
+from multicast_harness._internal.workflows.change_check.needs.membership import Membership, derive_membership
 from multicast_harness._internal.workflows.change_check.needs.state import (
     SiteState,
     cluster_nodes,
@@ -47,7 +49,7 @@ def await_block(nodes: Sequence[str], conditions: Sequence[str], limit_s: int = 
     return CommandBlock(devices=tuple(nodes), lines=await_lines(conditions, limit_s))
 
 
-def health_checks(transition: StepTransition) -> list[CommandBlock]:
+def health_checks(transition: StepTransition, working: frozenset[str]) -> list[CommandBlock]:
     """Return the checks of the quorum, the votes and the links that follow every step."""
     step, after = transition.step, transition.after
     uses_multicast = any(config.transport.needs_multicast for config in after.running.values())
@@ -60,45 +62,83 @@ def health_checks(transition: StepTransition) -> list[CommandBlock]:
     if going_down and is_restart:
         notes = (f"This check succeeds only while corosync is down on {join_names(going_down)}.",)
     limit_s = LONG_WAIT_S if is_slow else WAIT_S
-    return health_blocks(after, limit_s, notes)
+    return health_blocks(after, limit_s, notes, working)
 
 
-def health_blocks(state: SiteState, limit_s: int = WAIT_S, notes: tuple[str, ...] = ()) -> list[CommandBlock]:
-    """Return the blocks that wait until each running node reports the predicted quorum, votes and links."""
+def health_blocks(
+    state: SiteState,
+    limit_s: int = WAIT_S,
+    notes: tuple[str, ...] = (),
+    working: frozenset[str] = frozenset(),
+) -> list[CommandBlock]:
+    """Return the blocks that wait until each running node has at least the expected quorum, votes and links.
+
+    ``working`` names the nodes that a lab has shown to form one membership with quorum.
+    """
     assessment = assessment_of(state)
     link_conditions = []
     if _are_all_links_up(assessment):
         link_conditions.append('! corosync-cfgtool -s | grep -Eq "disconnected|connected: *0"')
     blocks = []
-    for votes_condition, nodes in _nodes_by_votes_condition(assessment).items():
+    for votes_condition, nodes in _nodes_by_votes_condition(assessment, working).items():
         in_site_order = sorted(nodes, key=state.setting.nodes.index)
         lines = await_lines([votes_condition, *link_conditions], limit_s)
         blocks.append(CommandBlock(devices=tuple(in_site_order), lines=lines, notes=notes))
     return blocks
 
 
-def _nodes_by_votes_condition(assessment: Assessment) -> dict[str, list[str]]:
+def _nodes_by_votes_condition(assessment: Assessment, working: frozenset[str]) -> dict[str, list[str]]:
     """Group the running nodes by the quorum and the votes that they must report."""
-    membership = assessment.membership
+    state, worst = assessment.state, assessment.membership
+    if working > worst.quorate:  # The lab has shown a better state than the model predicts.
+        pairs = list(combinations(working, 2))
+        worst = derive_membership(state, pairs, assessment.nodes_with_device(), previous=worst)
+    best = _membership_without_faults(state)
     nodes_by_condition: dict[str, list[str]] = {}
-    for node, (total, expected) in membership.votes.counts.items():
-        config = assessment.state.running[node]
-        condition = _votes_condition(config, total, expected, is_quorate=node in membership.quorate)
+    for node in worst.votes.counts:
+        condition = _votes_condition(node, state.running[node], worst, best)
         nodes_by_condition.setdefault(condition, []).append(node)
     return nodes_by_condition
 
 
-def _votes_condition(config: ClusterConfig, total: int, expected: int, *, is_quorate: bool) -> str:
-    """Return the shell condition that a node reports some votes, and that it has or lacks quorum."""
-    if config.program is Program.CMAN:
+def _membership_without_faults(state: SiteState) -> Membership:
+    """Return the membership if the network has connected all running nodes during all steps so far."""
+    previous = None if state.previous is None else _membership_without_faults(state.previous)
+    return derive_membership(state, list(combinations(state.running, 2)), state.running, previous)
+
+
+def _votes_condition(node: str, config: ClusterConfig, worst: Membership, best: Membership) -> str:
+    """Return the shell condition that a node reports the state in ``worst``, or a better one up to ``best``.
+
+    A predicted fault may not occur, so the condition never requires it. Stopped nodes must be missing.
+    """
+    fewest, worst_expected = worst.votes.counts[node]
+    most, best_expected = best.votes.counts[node]
+    total = _any_of(range(fewest, max(fewest, most) + 1))
+    expected = _any_of(sorted({worst_expected, best_expected}))
+    is_cman = config.program is Program.CMAN
+    yes, no = ("Active subsystems", "Activity [Bb]locked") if is_cman else ("Yes", "No")
+    if node in worst.quorate:
+        answer = yes
+    elif node in best.quorate:
+        answer = _any_of([yes, no])
+    else:
+        answer = no
+
+    if is_cman:
         # The expected votes are left out, because cman counts them differently from votequorum.
-        text_after_quorum = "Active subsystems" if is_quorate else "Activity [Bb]locked"
-        return (
-            f'cman_tool status | xargs | grep -q "Total votes: {total} .*Quorum: [0-9]* {text_after_quorum}"'
-        )
-    answer = "Yes" if is_quorate else "No"
-    report = f"Quorate: {answer} .* Highest expected: {expected} Total votes: {total} "
-    return f'corosync-quorumtool -s | xargs | grep -q "{report}"'
+        command, report = "cman_tool status", f"Total votes: {total} .*Quorum: [0-9]* {answer}"
+    else:
+        command = "corosync-quorumtool -s"
+        report = f"Quorate: {answer} .* Highest expected: {expected} Total votes: {total} "
+    options = "-Eq" if "|" in report else "-q"
+    return f'{command} | xargs | grep {options} "{report}"'
+
+
+def _any_of(values: Sequence[object]) -> str:
+    """Return an extended regular expression that matches each of some values."""
+    pattern = "|".join(str(value) for value in values)
+    return f"({pattern})" if len(values) > 1 else pattern
 
 
 def _are_all_links_up(assessment: Assessment) -> bool:
