@@ -8,6 +8,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterator, Sequence
 from itertools import combinations
+from weakref import WeakKeyDictionary
 
 from multicast_harness._internal.site.cluster import ClusterConfig, Program, Transport
 from multicast_harness._internal.site.corosync_keys import Trait, has_trait, split_key
@@ -32,6 +33,8 @@ WAIT_S = 60
 LONG_WAIT_S = 300
 """The time for a node to boot, or for the switches to learn the multicast groups again."""
 _VERSION_KEY = "totem.config_version"
+_FAULTLESS_MEMBERSHIPS: WeakKeyDictionary[SiteState, Membership] = WeakKeyDictionary()
+"""The results of ``_membership_without_faults``, because each depends on that of the previous state."""
 
 
 def await_lines(conditions: Sequence[str], limit_s: int = WAIT_S) -> tuple[str, ...]:
@@ -103,8 +106,16 @@ def _nodes_by_votes_condition(assessment: Assessment, working: frozenset[str]) -
 
 def _membership_without_faults(state: SiteState) -> Membership:
     """Return the membership if the network has connected all running nodes during all steps so far."""
-    previous = None if state.previous is None else _membership_without_faults(state.previous)
-    return derive_membership(state, list(combinations(state.running, 2)), state.running, previous)
+    pending = []
+    earlier: SiteState | None = state
+    while earlier is not None and earlier not in _FAULTLESS_MEMBERSHIPS:
+        pending.append(earlier)
+        earlier = earlier.previous
+    for current in reversed(pending):
+        previous = None if current.previous is None else _FAULTLESS_MEMBERSHIPS[current.previous]
+        pairs = list(combinations(current.running, 2))
+        _FAULTLESS_MEMBERSHIPS[current] = derive_membership(current, pairs, current.running, previous)
+    return _FAULTLESS_MEMBERSHIPS[state]
 
 
 def _votes_condition(node: str, config: ClusterConfig, worst: Membership, best: Membership) -> str:
