@@ -15,7 +15,8 @@ from packaging.requirements import Requirement
 
 ROOT = Path(__file__).parents[2]
 NAME = "multicast-harness"
-LIMIT_S = 120.0
+LIMIT_S = 600.0
+"""Only guards against a hang. Labs with a high priority can starve these commands for minutes."""
 COMMAND = """#!{python}
 import sys
 from pytest import console_main
