@@ -22,9 +22,7 @@ watchdog and pve-firewall; and the switches, which are Linux bridges without spa
 interpreter of the vendors' commands. Blocks are entered on a console, so the lab does not notice an
 interrupted SSH session.
 
-No case reboots a device, adds or removes a node, or runs Ceph. In the published result, six runbooks count as
-correct only after a defect in the lab was corrected, and about half of the cases did not test the delivery of
-messages.
+No case reboots a device, adds or removes a node, or runs Ceph.
 
 The exit code is 1 if a passed runbook is not correct.
 """
