@@ -124,11 +124,11 @@ def one_hour_scenario(
     return trial_scenario(network_text(draft), streams, steps, duration_s=HOUR_S, speed=100)
 
 
-def measure_delivery(prediction: Prediction) -> DeliveryResult:
+def measure_delivery(found: Prediction) -> DeliveryResult:
     """Return the packet loss in a simulated hour, ignoring loss during the recovery time after a switch
     restart.
     """
-    history = History(prediction.records, prediction.outcome.plan)
+    history = History(found.records, found.outcome.plan)
     plan = history.plan
     # A mesh has a second, unicast stream.
     first_stream, *unicast_streams = plan.streams
@@ -145,12 +145,12 @@ def measure_delivery(prediction: Prediction) -> DeliveryResult:
     )
 
 
-def explain_losses(prediction: Prediction, limit: int | None = None) -> dict[Pair, str]:
+def explain_losses(found: Prediction, limit: int | None = None) -> dict[Pair, str]:
     """Return the cause of the first packet loss for each sender-receiver pair.
 
     Finding the causes is much slower than the simulation itself. ``limit`` restricts the number of pairs.
     """
-    history = History(prediction.records, prediction.outcome.plan)
+    history = History(found.records, found.outcome.plan)
     causes: dict[Pair, str] = {}
     for stream in history.plan.streams:
         for pair, loss in _losses(history, stream).items():

@@ -31,13 +31,13 @@ def format_forecast(loss: ForecastLoss | None) -> Iterator[str]:
         yield f"if nothing is changed: {loss.receiver} receives no multicast from {loss.sender}"
 
 
-def format_transition(transitions: Iterable[TransitionResult]) -> Iterator[str]:
+def format_transition(ways: Iterable[TransitionResult]) -> Iterator[str]:
     """Yield messages about the multicast loss while a configuration change is applied.
 
     The first message assumes that no precaution is taken. If any precaution reduces the loss, the best
     precaution is also described.
     """
-    results = tuple(transitions)
+    results = tuple(ways)
     if not results:
         return
     yield f"while the change is applied: {describe_loss(results[0])}"
@@ -46,22 +46,22 @@ def format_transition(transitions: Iterable[TransitionResult]) -> Iterator[str]:
         yield f"  {best.first}: {describe_loss(best)}"
 
 
-def describe_loss(result: TransitionResult) -> str:
+def describe_loss(way: TransitionResult) -> str:
     """Describe the effect of a change on the receivers."""
-    cut_off = _describe_recovery(result)
-    if not result.gaps:
+    cut_off = _describe_recovery(way)
+    if not way.gaps:
         return cut_off or "no node loses multicast"
-    worst = max(result.gaps, key=lambda gap: gap.lasts_s)
-    receiver_count = len({gap.receiver for gap in result.gaps})
+    worst = max(way.gaps, key=lambda gap: gap.lasts_s)
+    receiver_count = len({gap.receiver for gap in way.gaps})
     verb = "loses" if receiver_count == 1 else "lose"
     example = f"{worst.receiver} stops receiving from {worst.sender}"
     onset = f", starting {seconds(worst.after_s)} after the change" if worst.after_s else ""
-    receivers = f"{receiver_count} of {result.nodes} nodes"
+    receivers = f"{receiver_count} of {way.nodes} nodes"
     loss = f"{receivers} {verb} multicast for up to {seconds(worst.lasts_s)}: {example}{onset}"
-    if result.fencing is None:
+    if way.fencing is None:
         return loss
-    outcome = _FENCING.get(result.fencing.state, "a node may be fenced")
-    return f"{loss}; {outcome}: {result.fencing.text} ({DERIVED})"
+    outcome = _FENCING.get(way.fencing.state, "a node may be fenced")
+    return f"{loss}; {outcome}: {way.fencing.text} ({DERIVED})"
 
 
 def _describe_recovery(result: TransitionResult) -> str:

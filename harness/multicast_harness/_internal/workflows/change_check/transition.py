@@ -131,9 +131,9 @@ def forecast(variant: LoadedVariant, by: Batch | None = None) -> ForecastLoss | 
     return (by or Batch()).answer(first_loss, plan)
 
 
-def first_loss(prediction: Prediction) -> ForecastLoss | None:
+def first_loss(found: Prediction) -> ForecastLoss | None:
     """Return the earliest loss among the sender-receiver pairs that receive only part of their traffic."""
-    history = History(prediction.records, prediction.outcome.plan)
+    history = History(found.records, found.outcome.plan)
     stream = _observed_stream(history.plan)
     losses = []
     for sender in stream.senders:
@@ -210,10 +210,10 @@ def _changed_settings(old: Settings, new: Settings) -> Settings:
     return changed
 
 
-def measure_fencing(prediction: Prediction) -> NodeFencing | None:
+def measure_fencing(found: Prediction) -> NodeFencing | None:
     """Return the worst fencing outcome after a change, ignoring outages that began before it."""
-    plan = prediction.outcome.plan
-    history = History(prediction.records, plan)
+    plan = found.outcome.plan
+    history = History(found.records, plan)
     change_s = plan.duration_s - _OBSERVED_S
     outcomes = []
     for tool in plan.tools:
@@ -228,7 +228,7 @@ def measure_fencing(prediction: Prediction) -> NodeFencing | None:
     return max(outcomes, key=severity, default=None)
 
 
-def least_disruptive(results: Collection[TransitionResult]) -> TransitionResult | None:
+def least_disruptive(found: Collection[TransitionResult]) -> TransitionResult | None:
     """Return the transition result with the least packet loss, or None if there are no results.
 
     If there is a tie, the earliest result is returned.
@@ -238,7 +238,7 @@ def least_disruptive(results: Collection[TransitionResult]) -> TransitionResult 
         recovery_s = result.heard_after_s or 0.0
         return result.longest_s, recovery_s
 
-    return min(results, key=disruption, default=None)
+    return min(found, key=disruption, default=None)
 
 
 def _in_version_3(plan: Plan, old: Settings, changed: Settings) -> Settings:
@@ -400,13 +400,13 @@ def _with_change(plan: Plan, settings: Settings) -> Plan:
     return replace(plan, actions=tuple(actions))
 
 
-def measure_transition(prediction: Prediction) -> TransitionResult:
+def measure_transition(found: Prediction) -> TransitionResult:
     """Measure the multicast loss caused by applying a change.
 
     Each sender-receiver pair is classified by whether its traffic was delivered just before the change.
     """
-    plan = prediction.outcome.plan
-    history = History(prediction.records, plan)
+    plan = found.outcome.plan
+    history = History(found.records, plan)
     stream = _observed_stream(plan)
     change_s = plan.duration_s - _OBSERVED_S
     # These values are indexes of datagrams.
