@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from importlib import import_module
 
 from multicast_harness._internal.engine.common.base import Backend, Emit, Options
+from multicast_harness._internal.engine.kernels.support import is_supported_host
 from multicast_harness._internal.errors import HarnessError, HostError
 from multicast_harness._internal.net.sockets.platform import is_linux, require_linux
 from multicast_harness._internal.plan.types.model import Plan
@@ -109,8 +110,6 @@ def first_available(names: Iterable[str] = (DEFAULT, "virtual")) -> str:
 
 def default_for_replicas() -> str:
     """Return the virtual backend if it can run, and otherwise the real-time backend. Raises HostError."""
-    from multicast_harness._internal.engine.kernels.support import is_supported_host  # noqa: PLC0415  needed only for replicas
-
     try:
         return first_available((VIRTUAL, DEFAULT))
     except HostError:
@@ -125,8 +124,6 @@ def describe_missing_kernel(consequence: str) -> str:
 
     Return an empty string if the kernel runs on this host.
     """
-    from multicast_harness._internal.engine.kernels.support import is_supported_host  # noqa: PLC0415  needed only for this note
-
     try:
         create(VIRTUAL).check_host()
     except HostError as error:

@@ -73,7 +73,7 @@ def _read(ledger: LineCoverage, device: Device) -> None:
 
 def _take_mtu_of_members(device: Device, lag: Port) -> None:
     """Give a LAG the smallest MTU of its enabled members, unless one of them has the default MTU."""
-    members = [port for port in device.ports.values() if port.lag == lag.name]
+    members = [device.ports[name] for name in lag.members if name in device.ports]
     enabled = [port for port in members if not port.is_down]
     sizes = [port.mtu or 0 for port in enabled or members]
     lag.mtu = min(sizes, default=0) or None
