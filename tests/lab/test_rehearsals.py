@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 from multicast_harness import rehearse
 from multicast_harness._internal.errors import ExitCode, HostRefusedError
-from multicast_harness._internal.workflows.change_check.needs.delivery import ConnectionOutcome
-from multicast_harness._internal.workflows.change_check.needs.multicast import MulticastDelivery
+from multicast_harness._internal.workflows.needs.delivery import ConnectionOutcome
+from multicast_harness._internal.workflows.needs.multicast import MulticastDelivery
 from multicast_harness._internal.workflows.rehearsal.rehearser import Rehearser
 from multicast_harness._internal.workflows.replica.scenario_runs import ScenarioRuns
 

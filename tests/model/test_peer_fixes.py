@@ -11,8 +11,8 @@ from multicast_harness._internal.reporting.case import CaseFix
 from multicast_harness._internal.secrets import HIDDEN
 from multicast_harness._internal.site.changes import HostCommands, SiteChange
 from multicast_harness._internal.site.patches import apply_hunks
-from multicast_harness._internal.workflows.case.needs_check import NeedsCheck
 from multicast_harness._internal.workflows.case.peer_fix import find_peer_fix
+from multicast_harness._internal.workflows.case.site_needs import SiteNeeds
 from multicast_harness._internal.workflows.planned.apply import apply_change
 from multicast_harness._internal.workflows.planned.files import PlannedFiles
 from multicast_harness._internal.workflows.planned.peer_files import peer_patches
@@ -166,7 +166,7 @@ def test_secrets_and_node_names_are_neither_copied_nor_removed(
         text = path.read_text() + "\niface eno9 inet manual\n" if file == INTERFACES else PROFILE
         path.write_text(text if node == first else text + lines)
     site = load_site(["old"])
-    state, files = NeedsCheck(site).state, PlannedFiles(site)
+    state, files = SiteNeeds(site).state, PlannedFiles(site)
     changed = []
     for node in state.files:
         for patch in peer_patches(state, files, node):

@@ -408,7 +408,7 @@ MOVED_SINCE_E6DBEE6: dict[str, str] = {
     "protocols.strange_queries": "net.protocols.query_validation",
     "report": "reporting.text",
     "rollout": "workflows.change_check",
-    "rollout.promise": "workflows.change_check.delivery_check",
+    "rollout.promise": "workflows.needs.delivery_check",
     "rollout.way": "workflows.change_check.transition",
     "rollout.words": "workflows.change_check.formatting",
     "run": "engine.runner",
@@ -501,6 +501,7 @@ MOVED_SINCE_C5071BA: dict[str, str] = {
     "workflows.fix.host_candidates": "workflows.fix.candidates",
     "workflows.fix.vlan_candidates": "workflows.fix.candidates",
     "workflows.rollout": "workflows.change_check",
+    "workflows.rollout.delivery_check": "workflows.needs.delivery_check",
 }
 """Maps paths in release c5071ba, without leading underscores, to current paths."""
 

@@ -1197,7 +1197,7 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
     },
     "workflows.fix_commands": {"FixCommands.of": "instructions_for", "Lines": "FixCommands"},
     "workflows.platforms.outcome": {"SAME_S": "TOLERANCE_S"},
-    "workflows.change_check.delivery_check": {
+    "workflows.needs.delivery_check": {
         "Loss": "DeliveryLoss",
         "Situation": "DeliveryResult",
         "heard": "measure_delivery",

@@ -6,8 +6,8 @@ import pytest
 from multicast_harness._internal.ingest.draft.bonds import kernel_mode
 from multicast_harness._internal.ingest.draft.site_network.wiring import STAND_IN, Card
 from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.workflows.change_check.needs.state import link_addresses
-from multicast_harness._internal.workflows.change_check.needs.versions import resolve_versions
+from multicast_harness._internal.workflows.needs.state import link_addresses
+from multicast_harness._internal.workflows.needs.versions import resolve_versions
 from multicast_harness._internal.workflows.replica.application import Application
 from multicast_harness._internal.workflows.replica.cabling import find_cabling
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostState, RecordedInterface

@@ -4,8 +4,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.workflows.change_check.needs.assessment import Assessment
-from multicast_harness._internal.workflows.change_check.needs.versions import resolve_versions
+from multicast_harness._internal.workflows.needs.assessment import Assessment
+from multicast_harness._internal.workflows.needs.versions import resolve_versions
 from multicast_harness._internal.workflows.rehearsal.ordering.safety import predict_harm
 from multicast_harness._internal.workflows.rehearsal.ordering.steps import perform
 from multicast_harness._internal.workflows.rehearsal.ordering.syntax import StepParser, split_step

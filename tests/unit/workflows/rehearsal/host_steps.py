@@ -4,7 +4,7 @@ import subprocess
 from pathlib import Path
 
 from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.workflows.change_check.needs.versions import resolve_versions
+from multicast_harness._internal.workflows.needs.versions import resolve_versions
 from multicast_harness._internal.workflows.rehearsal.instructions.firewalls import firewall_instructions
 from multicast_harness._internal.workflows.rehearsal.instructions.networks import network_instructions
 from multicast_harness._internal.workflows.rehearsal.ordering.steps import (

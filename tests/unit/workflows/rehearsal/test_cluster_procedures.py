@@ -6,8 +6,8 @@ import pytest
 from multicast_harness import rehearse
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.workflows.change_check.needs.assessment import Assessment
-from multicast_harness._internal.workflows.change_check.needs.versions import resolve_versions
+from multicast_harness._internal.workflows.needs.assessment import Assessment
+from multicast_harness._internal.workflows.needs.versions import resolve_versions
 from multicast_harness._internal.workflows.rehearsal.coverage import distrusted_device
 from multicast_harness._internal.workflows.rehearsal.ordering.procedures import (
     with_device_removed,

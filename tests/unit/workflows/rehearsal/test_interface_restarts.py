@@ -1,7 +1,7 @@
 """The commands for a host's network and the rehearsed interruption follow the same decision."""
 
 import pytest
-from multicast_harness._internal.workflows.change_check.needs.assessment import Assessment
+from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.rehearsal.coverage import blocking_bridges
 from multicast_harness._internal.workflows.rehearsal.host_links import host_table
 from multicast_harness._internal.workflows.rehearsal.instructions.steps import step_instructions

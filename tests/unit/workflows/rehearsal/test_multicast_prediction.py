@@ -5,9 +5,9 @@ from dataclasses import replace
 import pytest
 from multicast_harness._internal.ingest.draft.measured_profiles import assign_profiles
 from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.workflows.change_check.needs.assessment import Assessment
-from multicast_harness._internal.workflows.change_check.needs.delivery import Health
-from multicast_harness._internal.workflows.change_check.needs.versions import resolve_versions
+from multicast_harness._internal.workflows.needs.assessment import Assessment
+from multicast_harness._internal.workflows.needs.delivery import Health
+from multicast_harness._internal.workflows.needs.versions import resolve_versions
 from multicast_harness._internal.workflows.rehearsal.ordering.search import Goal, OrderSearch
 
 from tests.unit.workflows.rehearsal.generated_sites import Site, harmful_steps, parser_for, perform_all

@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.workflows.change_check.needs.assessment import Assessment
-from multicast_harness._internal.workflows.change_check.needs.versions import resolve_versions
+from multicast_harness._internal.workflows.needs.assessment import Assessment
+from multicast_harness._internal.workflows.needs.versions import resolve_versions
 from multicast_harness._internal.workflows.rehearsal.ordering.procedures import (
     find_rollback,
     with_full_stop,

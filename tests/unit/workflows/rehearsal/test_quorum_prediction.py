@@ -8,7 +8,7 @@ import pytest
 from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.workflows.change_check.cluster_trials import measure_cluster
-from multicast_harness._internal.workflows.change_check.needs.assessment import Assessment
+from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.rehearsal.ordering.search import Goal, OrderSearch
 from multicast_harness._internal.workflows.trial import trial_scenario
 

@@ -20,6 +20,11 @@ _FIREWALLD_FILE = re.compile(
 )
 
 
+def is_proxmox_file(member: Member) -> bool:
+    """Return whether an input file holds firewall rules, SDN zones or VNets of Proxmox VE."""
+    return PROXMOX_FILE.search(member.path or member.name) is not None
+
+
 def is_ceph_file(member: Member) -> bool:
     """Return whether a file is a ceph.conf."""
     return _CEPH_FILE.search(member.path or member.name) is not None

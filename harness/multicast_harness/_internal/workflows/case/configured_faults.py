@@ -19,12 +19,12 @@ from multicast_harness._internal.site.changes import FilePatch, SiteChange
 from multicast_harness._internal.workflows.case.attribution import attributed_cause, node_port_title
 from multicast_harness._internal.workflows.case.change import patch_steps
 from multicast_harness._internal.workflows.case.host_corrections import HostCorrection, host_corrections
-from multicast_harness._internal.workflows.case.needs_check import NeedsCheck, describe_needs
 from multicast_harness._internal.workflows.case.reading import Reading
 from multicast_harness._internal.workflows.case.recommendation import recommend_fix
 from multicast_harness._internal.workflows.case.repair import Repair, untested_repairs
 from multicast_harness._internal.workflows.case.simulation import MODEL, Simulation
-from multicast_harness._internal.workflows.change_check.needs.delivery import Health
+from multicast_harness._internal.workflows.case.site_needs import SiteNeeds, describe_needs
+from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.planned.apply import apply_change
 
 _MAX_SWITCH_CHANGES = 8
@@ -73,7 +73,7 @@ class _FaultSearch:
 
     def __init__(self, site: Site) -> None:
         self._site = site
-        self._check = NeedsCheck(site)
+        self._check = SiteNeeds(site)
         self.unmet = self._check.unmet
 
     @property

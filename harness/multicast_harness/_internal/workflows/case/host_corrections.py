@@ -11,7 +11,7 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.ceph import CephConfig
 from multicast_harness._internal.site.changes import HostCommands
 from multicast_harness._internal.workflows.case.attribution import SIZE_CAUSES, VLAN_CAUSES, Keys
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState, link_addresses
+from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses
 from multicast_harness._internal.workflows.planned.network_settings import Key, configured_settings
 
 _ADDRESS_CAUSES = ("address-missing",)

@@ -18,12 +18,12 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.reporting.case import CaseFix, FixStep
 from multicast_harness._internal.site.changes import FilePatch, SiteChange, SwitchCommands
 from multicast_harness._internal.workflows.case.change import patch_steps
-from multicast_harness._internal.workflows.case.needs_check import NeedsCheck, describe_needs
 from multicast_harness._internal.workflows.case.reading import Reading, is_only_configuration
+from multicast_harness._internal.workflows.case.site_needs import SiteNeeds, describe_needs
 from multicast_harness._internal.workflows.case.symptom import observe
-from multicast_harness._internal.workflows.change_check.needs.delivery import Health
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState, link_addresses
 from multicast_harness._internal.workflows.emit.site_change import describe_test
+from multicast_harness._internal.workflows.needs.delivery import Health
+from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses
 from multicast_harness._internal.workflows.planned.apply import apply_change
 from multicast_harness._internal.workflows.planned.cluster import align_copy, replace_value
 from multicast_harness._internal.workflows.planned.files import NoPatchError, PlannedFiles
@@ -42,7 +42,7 @@ class _PeerFixCandidate:
     site: FaultSite
     text: str
     change: SiteChange
-    check: NeedsCheck
+    check: SiteNeeds
     has_access_list: bool = False
 
     @property
@@ -100,7 +100,7 @@ def _copy_fix(site: Site) -> tuple[CaseFix, ModelFinding] | None:
 def _host_candidates(site: Site, reading: Reading, *, lacks_fix: bool) -> Iterator[_PeerFixCandidate]:
     symptom = observe(reading.facts)
     isolated = [node for node, view in symptom.views.items() if view.count == 1 and not symptom.is_past]
-    check = NeedsCheck(site, reading.facts.all(Interface), isolated)
+    check = SiteNeeds(site, reading.facts.all(Interface), isolated)
     if not check.unmet:
         return
     files = PlannedFiles(check.site)
@@ -148,7 +148,7 @@ def _suspect_values(state: SiteState) -> Iterator[tuple[str, str, str]]:
 def _port_candidates(site: Site) -> Iterator[_PeerFixCandidate]:
     if not site.switches:
         return
-    check = NeedsCheck(site)
+    check = SiteNeeds(site)
     if not check.unmet:
         return
     for port, commands in peer_commands(check.state):

@@ -18,15 +18,6 @@ from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.workflows.change_check.blame import Culprit
-from multicast_harness._internal.workflows.change_check.delivery_check import (
-    HOUR_S,
-    DeliveryLoss,
-    DeliveryResult,
-    Pair,
-    explain_first_losses,
-    measure_delivery,
-    one_hour_scenario,
-)
 from multicast_harness._internal.workflows.change_check.network_models import (
     NetworkModel,
     SimulatedNetwork,
@@ -39,6 +30,15 @@ from multicast_harness._internal.workflows.change_check.transition import (
 )
 from multicast_harness._internal.workflows.emit.network import commands_for_changes
 from multicast_harness._internal.workflows.emit.rollout import igmpv3_commands, short_response_commands
+from multicast_harness._internal.workflows.needs.delivery_check import (
+    HOUR_S,
+    DeliveryLoss,
+    DeliveryResult,
+    Pair,
+    explain_first_losses,
+    measure_delivery,
+    one_hour_scenario,
+)
 
 _TOLERANCE_S = 30
 """The number of seconds by which an existing outage may lengthen without counting as a regression.

@@ -19,12 +19,12 @@ from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.workflows.change_check.line_diff import SettingChange, Unverified
 from multicast_harness._internal.workflows.change_check.losses import ConnectivityLoss
-from multicast_harness._internal.workflows.change_check.needs.assessment import Assessment
-from multicast_harness._internal.workflows.change_check.needs.catalogue import NeedKind
-from multicast_harness._internal.workflows.change_check.needs.delivery import CLIENT_PORT, Health
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState, parse_address
-from multicast_harness._internal.workflows.change_check.needs.switching import outer_tag
 from multicast_harness._internal.workflows.change_check.needs_check import NeedsCheck
+from multicast_harness._internal.workflows.needs.assessment import Assessment
+from multicast_harness._internal.workflows.needs.catalogue import NeedKind
+from multicast_harness._internal.workflows.needs.delivery import CLIENT_PORT, Health
+from multicast_harness._internal.workflows.needs.state import SiteState, parse_address
+from multicast_harness._internal.workflows.needs.switching import outer_tag
 
 Finding = Unverified | Assumption | ConnectivityLoss
 _NODE_LIST_KEYS = ("ring", "name", "nodeid", "{")

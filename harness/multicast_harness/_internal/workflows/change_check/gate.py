@@ -88,7 +88,7 @@ from multicast_harness._internal.workflows.change_check.unverified_lines import 
     unverified_files,
     unverified_settings,
 )
-from multicast_harness._internal.workflows.change_check.workload import unicast_transport
+from multicast_harness._internal.workflows.needs.workload import unicast_transport
 
 _MAX_SIMULATIONS = 20
 """The limit on the partly reverted configurations that are simulated to find the responsible lines."""

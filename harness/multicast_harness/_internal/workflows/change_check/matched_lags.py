@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 
 from multicast_harness._internal.ingest.draft.site_network.hosts import Bundling, Uplink
 from multicast_harness._internal.ingest.draft.site_network.wiring import Card
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
+from multicast_harness._internal.workflows.needs.state import SiteState
 
 
 @dataclass(slots=True)

@@ -10,17 +10,17 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.text import join_names
-from multicast_harness._internal.workflows.change_check.cluster_versions import NoClusterError
 from multicast_harness._internal.workflows.change_check.line_diff import Unverified
-from multicast_harness._internal.workflows.change_check.needs.assessment import Assessment, NeedResult
-from multicast_harness._internal.workflows.change_check.needs.catalogue import list_needs
-from multicast_harness._internal.workflows.change_check.needs.delivery import Health
-from multicast_harness._internal.workflows.change_check.needs.flows import NamedFlow
-from multicast_harness._internal.workflows.change_check.needs.reloading import (
+from multicast_harness._internal.workflows.needs.assessment import Assessment, NeedResult
+from multicast_harness._internal.workflows.needs.catalogue import list_needs
+from multicast_harness._internal.workflows.needs.cluster_versions import NoClusterError
+from multicast_harness._internal.workflows.needs.delivery import Health
+from multicast_harness._internal.workflows.needs.flows import NamedFlow
+from multicast_harness._internal.workflows.needs.reloading import (
     reload_rejection,
 )
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState, cluster_nodes
-from multicast_harness._internal.workflows.change_check.needs.versions import Versions, resolve_versions
+from multicast_harness._internal.workflows.needs.state import SiteState, cluster_nodes
+from multicast_harness._internal.workflows.needs.versions import Versions, resolve_versions
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -13,7 +13,7 @@ from multicast_harness._internal.ingest.draft.model import (
 from multicast_harness._internal.scenario.profiles import Profile
 from multicast_harness._internal.workflows.change_check.grouping import Sample
 from multicast_harness._internal.workflows.change_check.site import OtherLink
-from multicast_harness._internal.workflows.change_check.workload import IPV6_WORKLOAD, Workload
+from multicast_harness._internal.workflows.needs.workload import IPV6_WORKLOAD, Workload
 
 _NOT_SETTINGS = frozenset({"lines", "line", "name"})
 

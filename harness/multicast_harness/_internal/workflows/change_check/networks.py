@@ -43,7 +43,7 @@ from multicast_harness._internal.workflows.change_check.network_models import (
     freeze,
 )
 from multicast_harness._internal.workflows.change_check.site import Deployment
-from multicast_harness._internal.workflows.change_check.workload import Workload, workload_of
+from multicast_harness._internal.workflows.needs.workload import Workload, workload_of
 
 _ADDRESS = re.compile(r"\d+(?:\.\d+){3}")
 _DEFAULT_SUBNET = "10.77.0.0/16"

@@ -11,8 +11,8 @@ from multicast_harness._internal.ingest.file_parser import FileStatus, InputFile
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.secrets import redact
 from multicast_harness._internal.workflows.change_check.blame import Blame, Culprit
-from multicast_harness._internal.workflows.change_check.cluster_versions import version_errors
 from multicast_harness._internal.workflows.change_check.config_version import StaleVersion
+from multicast_harness._internal.workflows.needs.cluster_versions import version_errors
 
 _MAX_PARSES = 200
 """The limit on the partly reverted files that are parsed to find the lines that make a file invalid."""

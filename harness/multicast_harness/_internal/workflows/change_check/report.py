@@ -20,12 +20,6 @@ from multicast_harness._internal.workflows.change_check.comparison import (
     DeliveryDifference,
     NetworkComparison,
 )
-from multicast_harness._internal.workflows.change_check.delivery_check import (
-    RESTART_S,
-    DeliveryLoss,
-    DeliveryResult,
-    Pair,
-)
 from multicast_harness._internal.workflows.change_check.formatting import format_transition
 from multicast_harness._internal.workflows.change_check.line_diff import Unverified
 from multicast_harness._internal.workflows.change_check.losses import (
@@ -33,10 +27,16 @@ from multicast_harness._internal.workflows.change_check.losses import (
     IntendedLoss,
     is_intended,
 )
-from multicast_harness._internal.workflows.change_check.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.change_check.needs_check import NeedChange, NeedsComparison
 from multicast_harness._internal.workflows.change_check.network_models import SimulatedNetwork
 from multicast_harness._internal.workflows.change_check.rejections import Rejection
+from multicast_harness._internal.workflows.needs.catalogue import QUORUM
+from multicast_harness._internal.workflows.needs.delivery_check import (
+    RESTART_S,
+    DeliveryLoss,
+    DeliveryResult,
+    Pair,
+)
 
 _MAX_RESPONSIBLE = 10
 _NEEDS = "Needs of the cluster"

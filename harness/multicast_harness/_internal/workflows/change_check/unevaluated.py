@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 
 from multicast_harness._internal.ingest.bundles import Inputs, Member
 from multicast_harness._internal.ingest.bundles.file_sets import INCLUDE
-from multicast_harness._internal.ingest.bundles.service_files import PROXMOX_FILE, is_ceph_file, service_of
+from multicast_harness._internal.ingest.bundles.service_files import is_ceph_file, is_proxmox_file, service_of
 from multicast_harness._internal.ingest.configs.linux.ceph import network_digest
 from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
 from multicast_harness._internal.ingest.host_inputs import network_files
@@ -73,11 +73,6 @@ def _include_lines(inputs: Inputs) -> Iterator[Member]:
         lines = [line.strip() for line in member.lines() if INCLUDE.match(line)]
         if lines:
             yield member.with_text("\n".join(lines))
-
-
-def is_proxmox_file(member: Member) -> bool:
-    """Return whether an input file holds firewall rules, SDN zones or VNets of Proxmox VE."""
-    return PROXMOX_FILE.search(member.path or member.name) is not None
 
 
 def is_compared_separately(member: Member) -> bool:

@@ -11,7 +11,7 @@ from multicast_harness._internal.ingest.cluster_inputs import choose_cluster
 from multicast_harness._internal.scenario.cluster_config.sections import Section, parse
 from multicast_harness._internal.site.cluster import ClusterConfig, Program
 from multicast_harness._internal.site.patches import apply_hunks
-from multicast_harness._internal.workflows.change_check.needs.membership import incompatibility
+from multicast_harness._internal.workflows.needs.membership import incompatibility
 from multicast_harness._internal.workflows.planned.files import NoPatchError, PlannedFiles
 from multicast_harness._internal.workflows.planned.peer_files import setting_hunks
 

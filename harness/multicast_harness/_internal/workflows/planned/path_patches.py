@@ -10,9 +10,9 @@ from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.changes import FilePatch
 from multicast_harness._internal.site.openings import Opening, proxmox_file_rule
-from multicast_harness._internal.workflows.change_check.needs.assessment import Assessment
-from multicast_harness._internal.workflows.change_check.needs.catalogue import corosync_needs
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState, link_addresses
+from multicast_harness._internal.workflows.needs.assessment import Assessment
+from multicast_harness._internal.workflows.needs.catalogue import corosync_needs
+from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses
 from multicast_harness._internal.workflows.planned.cluster import ALL_NODES
 from multicast_harness._internal.workflows.planned.files import NoPatchError, PlannedFiles
 from multicast_harness._internal.workflows.planned.firewalls import CLUSTER_FILE, patch_proxmox_file

@@ -11,7 +11,7 @@ from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.service_files import firewalld_item
 from multicast_harness._internal.secrets import HIDDEN, redact_file
 from multicast_harness._internal.site.changes import FilePatch, Hunk
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState, link_addresses
+from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses
 from multicast_harness._internal.workflows.planned.files import PlannedFiles, device_path
 from multicast_harness._internal.workflows.planned.firewalls import RULE_FILES
 from multicast_harness._internal.workflows.planned.network import host_network_files

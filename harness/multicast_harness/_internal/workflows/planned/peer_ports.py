@@ -14,8 +14,8 @@ from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.site.changes import CommandStatus, SwitchCommands
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.vlan_ranges import vlans
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
 from multicast_harness._internal.workflows.emit.differences import parse_text, supports, write_change
+from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.planned.files import unknown_lines
 from multicast_harness._internal.workflows.planned.network_edits import rename_interface
 

@@ -17,14 +17,14 @@ from multicast_harness._internal.site.corosync_keys import ChangeEffect, Trait, 
 from multicast_harness._internal.text import abbreviate
 from multicast_harness._internal.workflows.change_check.check_result import CheckResult
 from multicast_harness._internal.workflows.change_check.cluster_check import change_effect
-from multicast_harness._internal.workflows.change_check.cluster_versions import has_redundant_ring
 from multicast_harness._internal.workflows.change_check.line_diff import (
     SettingChange,
     Unverified,
     changed_settings,
 )
-from multicast_harness._internal.workflows.change_check.needs.catalogue import list_needs
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState, link_addresses
+from multicast_harness._internal.workflows.needs.catalogue import list_needs
+from multicast_harness._internal.workflows.needs.cluster_versions import has_redundant_ring
+from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses
 from multicast_harness._internal.workflows.rehearsal.host_coverage import (
     applied_changes,
     runs_ignored_tree,

@@ -10,10 +10,10 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.workflows.change_check.check_result import CheckResult
 from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 from multicast_harness._internal.workflows.change_check.load_check import Loader, check_loading
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
-from multicast_harness._internal.workflows.change_check.needs.versions import resolve_versions
 from multicast_harness._internal.workflows.change_check.needs_check import NeedOptions
 from multicast_harness._internal.workflows.change_check.report import ChangeReport
+from multicast_harness._internal.workflows.needs.state import SiteState
+from multicast_harness._internal.workflows.needs.versions import resolve_versions
 from multicast_harness._internal.workflows.rehearsal.coverage import without_applied
 from multicast_harness._internal.workflows.rehearsal.inputs import Rollout
 from multicast_harness._internal.workflows.tickets.check import Evaluate, TicketCheck

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.ingest.bundles import open_inputs
-from multicast_harness._internal.workflows.change_check.needs.state import is_same_config
+from multicast_harness._internal.workflows.needs.state import is_same_config
 from multicast_harness._internal.workflows.rehearsal.ordering import proxmox
 from multicast_harness._internal.workflows.rehearsal.ordering.procedures import RolloutProcedure
 from multicast_harness._internal.workflows.rehearsal.ordering.steps import (

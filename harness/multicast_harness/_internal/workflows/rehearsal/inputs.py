@@ -12,14 +12,14 @@ from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.ingest.bundles import InputFileError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.tickets.editor import Command
-from multicast_harness._internal.workflows.change_check.cluster_versions import NoClusterError
 from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import (
     load_snapshots,
     parse_snapshots,
 )
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
-from multicast_harness._internal.workflows.change_check.needs.versions import resolve_versions
 from multicast_harness._internal.workflows.change_check.needs_check import NeedOptions, cluster_file_name
+from multicast_harness._internal.workflows.needs.cluster_versions import NoClusterError
+from multicast_harness._internal.workflows.needs.state import SiteState
+from multicast_harness._internal.workflows.needs.versions import resolve_versions
 from multicast_harness._internal.workflows.rehearsal import lost_carriers, ticket_steps
 from multicast_harness._internal.workflows.rehearsal.given_steps import StepLine, given_procedure
 from multicast_harness._internal.workflows.rehearsal.intermediate_states import (

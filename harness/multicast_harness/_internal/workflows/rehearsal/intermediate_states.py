@@ -13,8 +13,8 @@ from multicast_harness._internal.workflows.change_check.check_result import Chec
 from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import read_snapshots
 from multicast_harness._internal.workflows.change_check.load_check import Loader, check_loading
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState, is_same_config
 from multicast_harness._internal.workflows.change_check.needs_check import NeedOptions
+from multicast_harness._internal.workflows.needs.state import SiteState, is_same_config
 from multicast_harness._internal.workflows.rehearsal.coverage import without_applied
 from multicast_harness._internal.workflows.rehearsal.given_steps import StepLine, given_procedure
 from multicast_harness._internal.workflows.rehearsal.ordering import differences

@@ -6,8 +6,8 @@ from itertools import combinations
 
 from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
 from multicast_harness._internal.site.cluster import ClusterConfig, Program
-from multicast_harness._internal.workflows.change_check.cluster_versions import has_redundant_ring
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
+from multicast_harness._internal.workflows.needs.cluster_versions import has_redundant_ring
+from multicast_harness._internal.workflows.needs.state import SiteState
 
 
 def has_hidden_split(state: SiteState) -> bool:

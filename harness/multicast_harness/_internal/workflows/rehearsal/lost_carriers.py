@@ -12,7 +12,7 @@ from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.ingest.host_inputs import RunningState, network_files
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.names import match_device_name
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
+from multicast_harness._internal.workflows.needs.state import SiteState
 
 
 def cards_without_carrier(site: Site) -> dict[str, list[str]]:

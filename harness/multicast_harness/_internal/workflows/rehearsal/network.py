@@ -22,7 +22,7 @@ from multicast_harness._internal.ingest.draft.site_network.queriers import queri
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.ingest.draft.site_network.wiring import STAND_IN, Card
 from multicast_harness._internal.text import abbreviate
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState, link_addresses
+from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses
 from multicast_harness._internal.workflows.replica.linux_states import Section
 from multicast_harness._internal.workflows.replica.site_replica import SOURCE
 from multicast_harness._internal.workflows.scenario_data import OneLine, variant_changes

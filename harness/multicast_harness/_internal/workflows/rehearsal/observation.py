@@ -19,10 +19,10 @@ from multicast_harness._internal.analysis.verdicts.redundancy import (
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.text import join_names
-from multicast_harness._internal.workflows.change_check.needs.assessment import Assessment, NeedResult
-from multicast_harness._internal.workflows.change_check.needs.catalogue import QUORUM, QUORUM_DEVICE
-from multicast_harness._internal.workflows.change_check.needs.delivery import Health
 from multicast_harness._internal.workflows.health.measurement import measure_health
+from multicast_harness._internal.workflows.needs.assessment import Assessment, NeedResult
+from multicast_harness._internal.workflows.needs.catalogue import QUORUM, QUORUM_DEVICE
+from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.rehearsal.lab_daemon import has_hidden_split
 from multicast_harness._internal.workflows.rehearsal.network import uses_multicast
 from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of, link_needs

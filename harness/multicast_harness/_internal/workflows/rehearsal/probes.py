@@ -9,8 +9,8 @@ from typing import NamedTuple
 
 from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP, VRRP
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.workflows.change_check.needs.catalogue import Need, NeedKind
-from multicast_harness._internal.workflows.change_check.needs.delivery import Connection
+from multicast_harness._internal.workflows.needs.catalogue import Need, NeedKind
+from multicast_harness._internal.workflows.needs.delivery import Connection
 from multicast_harness._internal.workflows.replica.linux_states import Section
 from multicast_harness._internal.workflows.scenario_data import OneLine
 from multicast_harness._internal.workflows.trial import duration

@@ -16,9 +16,9 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 from multicast_harness._internal.site.names import match_device_name
-from multicast_harness._internal.workflows.change_check.cluster_versions import resolve_clusters
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState, cluster_nodes
-from multicast_harness._internal.workflows.change_check.needs.versions import Versions
+from multicast_harness._internal.workflows.needs.cluster_versions import resolve_clusters
+from multicast_harness._internal.workflows.needs.state import SiteState, cluster_nodes
+from multicast_harness._internal.workflows.needs.versions import Versions
 from multicast_harness._internal.workflows.rehearsal.links import WHOLE_HOST
 from multicast_harness._internal.workflows.replica.kernel_state.comparison import HostNetworkState
 from multicast_harness._internal.workflows.replica.kernel_state.hosts import Snapshots

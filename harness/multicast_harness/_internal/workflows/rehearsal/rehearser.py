@@ -15,9 +15,9 @@ from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.errors import HostError, HostRefusedError, RuleRejectedError, ScenarioError
 from multicast_harness._internal.site.cluster import Program
-from multicast_harness._internal.workflows.change_check.needs.assessment import NeedResult
-from multicast_harness._internal.workflows.change_check.needs.catalogue import QUORUM
-from multicast_harness._internal.workflows.change_check.needs.delivery import Health
+from multicast_harness._internal.workflows.needs.assessment import NeedResult
+from multicast_harness._internal.workflows.needs.catalogue import QUORUM
+from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.rehearsal.given_steps import with_shared_copy
 from multicast_harness._internal.workflows.rehearsal.multicast_timers import MulticastTimers
 from multicast_harness._internal.workflows.rehearsal.network import RehearsalNetwork

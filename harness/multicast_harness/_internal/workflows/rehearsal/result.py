@@ -14,14 +14,14 @@ from multicast_harness._internal.output import Kind, write_output_folder
 from multicast_harness._internal.terminal import wrap_lines
 from multicast_harness._internal.text import count
 from multicast_harness._internal.workflows.change_check.line_diff import Unverified
-from multicast_harness._internal.workflows.change_check.needs.assessment import NeedResult
-from multicast_harness._internal.workflows.change_check.needs.catalogue import QUORUM
-from multicast_harness._internal.workflows.change_check.needs.delivery import Health
 from multicast_harness._internal.workflows.change_check.report import (
     ChangeReport,
     assumption_lines,
     describe_change,
 )
+from multicast_harness._internal.workflows.needs.assessment import NeedResult
+from multicast_harness._internal.workflows.needs.catalogue import QUORUM
+from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.rehearsal import runbook_text
 from multicast_harness._internal.workflows.rehearsal.rehearser import ProcedureTrial, RehearsalOutcome
 from multicast_harness._internal.workflows.rehearsal.runbook import Runbook, describe_stall

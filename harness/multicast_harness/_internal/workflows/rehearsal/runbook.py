@@ -7,7 +7,7 @@ from dataclasses import asdict, dataclass
 from functools import cached_property
 
 from multicast_harness._internal.text import join_names
-from multicast_harness._internal.workflows.change_check.needs.delivery import Health
+from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.rehearsal.instructions.model import CommandBlock, Instructions
 from multicast_harness._internal.workflows.rehearsal.instructions.steps import step_instructions
 from multicast_harness._internal.workflows.rehearsal.instructions.switches import save_commands

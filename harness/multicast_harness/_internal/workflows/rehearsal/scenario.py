@@ -16,9 +16,9 @@ from multicast_harness._internal.ingest.node_firewalls import (
 )
 from multicast_harness._internal.site.cluster import ClusterConfig, Transport
 from multicast_harness._internal.site.linux_commands import LinuxCommand, command
-from multicast_harness._internal.workflows.change_check.needs.assessment import Assessment
-from multicast_harness._internal.workflows.change_check.needs.delivery import Health
-from multicast_harness._internal.workflows.change_check.needs.state import (
+from multicast_harness._internal.workflows.needs.assessment import Assessment
+from multicast_harness._internal.workflows.needs.delivery import Health
+from multicast_harness._internal.workflows.needs.state import (
     SiteState,
     link_addresses,
     parse_address,

@@ -6,7 +6,7 @@ import math
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
+from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.rehearsal.multicast_timers import MulticastTimers
 from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of, link_needs
 from multicast_harness._internal.workflows.rehearsal.ordering.steps import (

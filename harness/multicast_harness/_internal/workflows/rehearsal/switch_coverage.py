@@ -10,11 +10,11 @@ from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.site_network.builder import build_network
 from multicast_harness._internal.site.devices import vlan_subject
 from multicast_harness._internal.workflows.change_check.line_diff import changed_settings
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
 from multicast_harness._internal.workflows.change_check.switches.multicast_settings import (
     is_multicast_change,
     multicast_settings,
 )
+from multicast_harness._internal.workflows.needs.state import SiteState
 
 Place = tuple[str, int]
 _PORT_KEYS = frozenset(

@@ -13,8 +13,8 @@ from itertools import groupby
 from multicast_harness._internal.ingest.bundles import InputFileError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.tickets.editor import Command
-from multicast_harness._internal.workflows.change_check.needs.assessment import Assessment
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
+from multicast_harness._internal.workflows.needs.assessment import Assessment
+from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.rehearsal.given_steps import MAX_STEPS
 from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of
 from multicast_harness._internal.workflows.rehearsal.ordering.procedures import RolloutProcedure

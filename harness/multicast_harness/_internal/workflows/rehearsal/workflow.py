@@ -15,10 +15,10 @@ from multicast_harness._internal.engine.runner.events import Event, Progress
 from multicast_harness._internal.errors import ExitCode, HarnessError, HostError
 from multicast_harness._internal.ingest.node_firewalls.loading import HIDDEN_PAYLOAD
 from multicast_harness._internal.workflows.change_check.line_diff import Unverified
-from multicast_harness._internal.workflows.change_check.needs.catalogue import QUORUM
-from multicast_harness._internal.workflows.change_check.needs.delivery import Health
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
 from multicast_harness._internal.workflows.change_check.report import ChangeReport
+from multicast_harness._internal.workflows.needs.catalogue import QUORUM
+from multicast_harness._internal.workflows.needs.delivery import Health
+from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.rehearsal import coverage
 from multicast_harness._internal.workflows.rehearsal.inputs import Rollout
 from multicast_harness._internal.workflows.rehearsal.lab_daemon import describe_missing_ring

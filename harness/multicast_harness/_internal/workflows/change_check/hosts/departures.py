@@ -11,8 +11,8 @@ from multicast_harness._internal.ingest.draft.model import Draft, DraftNode
 from multicast_harness._internal.ingest.draft.nodes import node_name
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.vlan_ranges import vlans
-from multicast_harness._internal.workflows.change_check.hosts.interfaces import kept_down
 from multicast_harness._internal.workflows.change_check.site import Deployment
+from multicast_harness._internal.workflows.needs.interfaces import kept_down
 
 _STARTS = re.compile(r"(?:auto|allow-\w+) +(?P<names>.+)")
 

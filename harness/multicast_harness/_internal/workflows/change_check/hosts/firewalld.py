@@ -9,11 +9,11 @@ from multicast_harness._internal.ingest.configs.linux.firewalld import compile_f
 from multicast_harness._internal.ingest.configs.linux.firewalld_files import find_syntax_error
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.nodes import known_nodes
+from multicast_harness._internal.ingest.file_keys import file_key
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.service_inputs import FirewalldFolder, firewalld_guess
 from multicast_harness._internal.workflows.change_check.hosts.compiled_firewalls import changed_rules
 from multicast_harness._internal.workflows.change_check.hosts.proxmox_inputs import Finding, changed_problems
-from multicast_harness._internal.workflows.change_check.inputs.file_keys import file_key
 from multicast_harness._internal.workflows.change_check.line_diff import SettingChange, Unverified
 from multicast_harness._internal.workflows.change_check.pairing import DevicePair
 

@@ -50,7 +50,7 @@ from multicast_harness._internal.workflows.change_check.hosts.proxmox_inputs imp
     proxmox_files,
 )
 from multicast_harness._internal.workflows.change_check.losses import ConnectivityLoss
-from multicast_harness._internal.workflows.change_check.needs.catalogue import knet_port
+from multicast_harness._internal.workflows.needs.catalogue import knet_port
 
 _CLUSTER, _HOST = "cluster.fw", "host.fw"
 _MISSING = ""

@@ -12,9 +12,9 @@ from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.service_files import PROXMOX_FILE
 from multicast_harness._internal.ingest.configs.linux.proxmox_files import Problem, SourceLine
 from multicast_harness._internal.ingest.draft.progress import quote
+from multicast_harness._internal.ingest.file_keys import file_key
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.workflows.change_check.blame import Culprit
-from multicast_harness._internal.workflows.change_check.inputs.file_keys import file_key
 from multicast_harness._internal.workflows.change_check.line_diff import Unverified
 from multicast_harness._internal.workflows.change_check.losses import ConnectivityLoss
 

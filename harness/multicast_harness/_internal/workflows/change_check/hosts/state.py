@@ -23,17 +23,24 @@ from multicast_harness._internal.workflows.change_check.hosts.addressing import 
     parse_interface_address,
     without_prefix,
 )
-from multicast_harness._internal.workflows.change_check.hosts.card_names import (
-    lines_naming,
-    orphaned_cards,
-    renamed_cards,
-)
 from multicast_harness._internal.workflows.change_check.hosts.differences import (
     HostDifference,
     Severity,
     Surroundings,
 )
-from multicast_harness._internal.workflows.change_check.hosts.interfaces import (
+from multicast_harness._internal.workflows.change_check.hosts.setting_effects import (
+    EFFECTS,
+    SWITCH_INDEPENDENT,
+    SettingEffect,
+    fail_back_members,
+)
+from multicast_harness._internal.workflows.change_check.hosts.validation import new_invalid_values
+from multicast_harness._internal.workflows.needs.card_names import (
+    lines_naming,
+    orphaned_cards,
+    renamed_cards,
+)
+from multicast_harness._internal.workflows.needs.interfaces import (
     down_interfaces,
     guest_interfaces,
     inactive_interfaces,
@@ -43,13 +50,6 @@ from multicast_harness._internal.workflows.change_check.hosts.interfaces import 
     usable_addresses,
     without_arp,
 )
-from multicast_harness._internal.workflows.change_check.hosts.setting_effects import (
-    EFFECTS,
-    SWITCH_INDEPENDENT,
-    SettingEffect,
-    fail_back_members,
-)
-from multicast_harness._internal.workflows.change_check.hosts.validation import new_invalid_values
 
 _DYNAMIC = {"dhcp": "the DHCP address", "dhcp6": "the automatic IPv6 address"}
 _MAX_MTU = 65535

@@ -28,14 +28,14 @@ from multicast_harness._internal.ingest.cluster_inputs import cluster_difference
 from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
 from multicast_harness._internal.ingest.configs.pasted import with_host
 from multicast_harness._internal.ingest.draft.hosts.uplinks import is_host, names_in_path
-from multicast_harness._internal.ingest.file_parser import FileParser, FileStatus, InputFile, digest_of
-from multicast_harness._internal.ingest.host_inputs import network_files
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.workflows.change_check.inputs.edited_archives import (
+from multicast_harness._internal.ingest.edited_archives import (
     apply_edits,
     unchanged_outputs,
 )
-from multicast_harness._internal.workflows.change_check.inputs.file_keys import file_key
+from multicast_harness._internal.ingest.file_keys import file_key
+from multicast_harness._internal.ingest.file_parser import FileParser, FileStatus, InputFile, digest_of
+from multicast_harness._internal.ingest.host_inputs import network_files
+from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.workflows.change_check.inputs.partial_site import complete_site
 from multicast_harness._internal.workflows.change_check.inputs.written_fix import (
     is_written_fix,

@@ -18,11 +18,11 @@ from multicast_harness._internal.ingest.bundles.catalogue import is_debris
 from multicast_harness._internal.ingest.bundles.content import from_disk
 from multicast_harness._internal.ingest.bundles.service_files import all_files, firewalld_item
 from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.file_keys import file_key
 from multicast_harness._internal.ingest.file_parser import FileParser, digest_of
 from multicast_harness._internal.ingest.load import Site, load_site
 from multicast_harness._internal.output import MANIFEST
 from multicast_harness._internal.site.patches import apply_hunks, parse_patch
-from multicast_harness._internal.workflows.change_check.inputs.file_keys import file_key
 from multicast_harness._internal.workflows.emit.differences import apply_commands, supports
 
 INDEX = "mcast-fix.json"

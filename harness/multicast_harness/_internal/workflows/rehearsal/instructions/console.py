@@ -6,8 +6,8 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.text import join_names
-from multicast_harness._internal.workflows.change_check.needs.access import nodes_without_ssh
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
+from multicast_harness._internal.workflows.needs.access import nodes_without_ssh
+from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.rehearsal.instructions.model import CommandBlock
 
 

@@ -10,7 +10,7 @@ from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.host_files import HOSTS_FILE
 from multicast_harness._internal.text import join_names
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
+from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.rehearsal.instructions import activation
 from multicast_harness._internal.workflows.rehearsal.instructions.file_steps import (
     Loading,

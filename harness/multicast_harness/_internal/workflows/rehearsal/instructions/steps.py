@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from itertools import groupby
 
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
+from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.rehearsal.instructions.cluster import (
     cluster_instructions,
     health_blocks,

@@ -6,9 +6,9 @@ from collections.abc import Iterator, Sequence
 
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.text import join_names
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
 from multicast_harness._internal.workflows.emit import data
 from multicast_harness._internal.workflows.emit.differences import Check, list_checks, supports, write_change
+from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.rehearsal.instructions.model import (
     CommandBlock,
     CommandKind,

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from functools import lru_cache
 
-from multicast_harness._internal.workflows.change_check.needs.assessment import Assessment, NeedResult
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
+from multicast_harness._internal.workflows.needs.assessment import Assessment, NeedResult
+from multicast_harness._internal.workflows.needs.state import SiteState
 
 
 @lru_cache(maxsize=128)

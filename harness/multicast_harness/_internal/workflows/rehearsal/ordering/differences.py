@@ -10,8 +10,8 @@ from multicast_harness._internal.site.devices import Port, vlan_subject
 from multicast_harness._internal.site.host_files import files_differ
 from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
 from multicast_harness._internal.workflows.change_check.line_diff import changed_settings
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
 from multicast_harness._internal.workflows.emit.differences import settings_differ, supports
+from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.rehearsal.ordering.switch_settings import (
     ChangedLine,
     changed_lines,

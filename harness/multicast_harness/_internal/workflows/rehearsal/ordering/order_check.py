@@ -10,9 +10,9 @@ from dataclasses import replace
 
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.change_check.line_diff import Unverified
-from multicast_harness._internal.workflows.change_check.needs.reloading import fixed_changes
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState, is_same_config
 from multicast_harness._internal.workflows.change_check.needs_check import OrderFindings
+from multicast_harness._internal.workflows.needs.reloading import fixed_changes
+from multicast_harness._internal.workflows.needs.state import SiteState, is_same_config
 from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of
 from multicast_harness._internal.workflows.rehearsal.ordering.differences import switch_differs
 from multicast_harness._internal.workflows.rehearsal.ordering.search import Goal, Order, OrderSearch

@@ -12,7 +12,7 @@ from multicast_harness._internal.scenario.cluster_config.editing import (
     without_device,
 )
 from multicast_harness._internal.site.cluster import MAX_LINKS, ClusterConfig, Transport
-from multicast_harness._internal.workflows.change_check.needs.state import (
+from multicast_harness._internal.workflows.needs.state import (
     SiteState,
     cluster_nodes,
     is_same_config,

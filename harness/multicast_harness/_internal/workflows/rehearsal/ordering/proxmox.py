@@ -10,9 +10,9 @@ from dataclasses import dataclass, replace
 
 from multicast_harness._internal.site.cluster import ClusterConfig, Program
 from multicast_harness._internal.text import join_names
-from multicast_harness._internal.workflows.change_check.needs.assessment import Assessment
-from multicast_harness._internal.workflows.change_check.needs.service_files import CEPH_CONF
-from multicast_harness._internal.workflows.change_check.needs.state import (
+from multicast_harness._internal.workflows.needs.assessment import Assessment
+from multicast_harness._internal.workflows.needs.service_files import CEPH_CONF
+from multicast_harness._internal.workflows.needs.state import (
     SiteState,
     cluster_nodes,
     is_same_config,

@@ -14,7 +14,7 @@ from functools import cached_property, lru_cache
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.site.cluster import Program
 from multicast_harness._internal.site.host_files import HostFile
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
+from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.rehearsal.ordering.kernel_state import NetworkChange
 
 

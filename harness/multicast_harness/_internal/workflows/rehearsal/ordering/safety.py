@@ -7,9 +7,9 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from multicast_harness._internal.text import join_names
-from multicast_harness._internal.workflows.change_check.needs.assessment import Assessment
-from multicast_harness._internal.workflows.change_check.needs.membership import Membership
-from multicast_harness._internal.workflows.change_check.needs.state import link_addresses
+from multicast_harness._internal.workflows.needs.assessment import Assessment
+from multicast_harness._internal.workflows.needs.membership import Membership
+from multicast_harness._internal.workflows.needs.state import link_addresses
 from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of
 from multicast_harness._internal.workflows.rehearsal.ordering.restarts import decide_restarts
 from multicast_harness._internal.workflows.rehearsal.ordering.steps import (

@@ -12,10 +12,10 @@ from typing import NamedTuple
 
 from multicast_harness._internal.scenario.cluster_config.editing import with_version
 from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.workflows.change_check.needs.assessment import Assessment
-from multicast_harness._internal.workflows.change_check.needs.delivery import Health
-from multicast_harness._internal.workflows.change_check.needs.reloading import reload_rejection, reloaded
-from multicast_harness._internal.workflows.change_check.needs.state import (
+from multicast_harness._internal.workflows.needs.assessment import Assessment
+from multicast_harness._internal.workflows.needs.delivery import Health
+from multicast_harness._internal.workflows.needs.reloading import reload_rejection, reloaded
+from multicast_harness._internal.workflows.needs.state import (
     SiteState,
     cluster_nodes,
     is_same_config,

@@ -9,12 +9,12 @@ from itertools import groupby
 
 from multicast_harness._internal.scenario.cluster_config.editing import with_version
 from multicast_harness._internal.site.cluster import ClusterConfig, Program
-from multicast_harness._internal.workflows.change_check.needs.reloading import (
+from multicast_harness._internal.workflows.needs.reloading import (
     fixed_changes,
     reload_rejection,
     reloaded,
 )
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState, cluster_nodes
+from multicast_harness._internal.workflows.needs.state import SiteState, cluster_nodes
 from multicast_harness._internal.workflows.rehearsal.ordering import proxmox
 from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of
 from multicast_harness._internal.workflows.rehearsal.ordering.config_versions import version_number

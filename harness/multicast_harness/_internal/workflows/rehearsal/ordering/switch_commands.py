@@ -13,10 +13,6 @@ from typing import NamedTuple
 from weakref import WeakKeyDictionary
 
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
-from multicast_harness._internal.workflows.change_check.needs.assessment import Assessment
-from multicast_harness._internal.workflows.change_check.needs.catalogue import QUORUM
-from multicast_harness._internal.workflows.change_check.needs.delivery import Health
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
 from multicast_harness._internal.workflows.emit.differences import (
     Script,
     alternative_scripts,
@@ -24,6 +20,10 @@ from multicast_harness._internal.workflows.emit.differences import (
     write_change,
 )
 from multicast_harness._internal.workflows.emit.ios_releases import has_unified_mtu
+from multicast_harness._internal.workflows.needs.assessment import Assessment
+from multicast_harness._internal.workflows.needs.catalogue import QUORUM
+from multicast_harness._internal.workflows.needs.delivery import Health
+from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of
 from multicast_harness._internal.workflows.rehearsal.ordering.safety import Harm
 from multicast_harness._internal.workflows.rehearsal.ordering.steps import (

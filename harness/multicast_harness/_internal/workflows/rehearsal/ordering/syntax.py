@@ -14,7 +14,7 @@ from multicast_harness._internal.scenario.cluster_config.editing import with_ver
 from multicast_harness._internal.scenario.source import duration
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.names import match_device_name
-from multicast_harness._internal.workflows.change_check.needs.state import (
+from multicast_harness._internal.workflows.needs.state import (
     SiteState,
     cluster_nodes,
     is_same_config,

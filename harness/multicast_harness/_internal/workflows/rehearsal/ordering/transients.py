@@ -9,8 +9,8 @@ from itertools import chain
 from multicast_harness._internal.ingest.draft.site_network.hosts import Bundling, Host
 from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.site.hosts import OVS_INTERNAL
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
-from multicast_harness._internal.workflows.change_check.needs.switching import Outage, PortKey
+from multicast_harness._internal.workflows.needs.state import SiteState
+from multicast_harness._internal.workflows.needs.switching import Outage, PortKey
 from multicast_harness._internal.workflows.rehearsal.ordering.restarts import decide_restarts
 from multicast_harness._internal.workflows.rehearsal.ordering.steps import StepTransition
 

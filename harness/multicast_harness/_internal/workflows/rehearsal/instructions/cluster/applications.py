@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.workflows.change_check.needs.service_files import CEPH_CONF, KEEPALIVED_CONF
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
-from multicast_harness._internal.workflows.change_check.needs.versions import PUBLIC
+from multicast_harness._internal.workflows.needs.service_files import CEPH_CONF, KEEPALIVED_CONF
+from multicast_harness._internal.workflows.needs.state import SiteState
+from multicast_harness._internal.workflows.needs.versions import PUBLIC
 from multicast_harness._internal.workflows.rehearsal.instructions import files
 from multicast_harness._internal.workflows.rehearsal.instructions.cluster.checks import (
     LONG_WAIT_S,

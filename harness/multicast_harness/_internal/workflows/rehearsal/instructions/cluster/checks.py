@@ -13,10 +13,10 @@ from weakref import WeakKeyDictionary
 from multicast_harness._internal.site.cluster import ClusterConfig, Program, Transport
 from multicast_harness._internal.site.corosync_keys import Trait, has_trait, split_key
 from multicast_harness._internal.text import join_names
-from multicast_harness._internal.workflows.change_check.needs.assessment import Assessment
-from multicast_harness._internal.workflows.change_check.needs.delivery import Health
-from multicast_harness._internal.workflows.change_check.needs.membership import Membership, derive_membership
-from multicast_harness._internal.workflows.change_check.needs.state import (
+from multicast_harness._internal.workflows.needs.assessment import Assessment
+from multicast_harness._internal.workflows.needs.delivery import Health
+from multicast_harness._internal.workflows.needs.membership import Membership, derive_membership
+from multicast_harness._internal.workflows.needs.state import (
     SiteState,
     cluster_nodes,
     link_addresses,

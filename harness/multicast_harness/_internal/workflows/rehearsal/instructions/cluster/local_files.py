@@ -13,8 +13,8 @@ from multicast_harness._internal.scenario.cluster_config.editing import (
 )
 from multicast_harness._internal.secrets import HIDDEN
 from multicast_harness._internal.site.cluster import ClusterConfig, Program
-from multicast_harness._internal.workflows.change_check.needs.reloading import reload_rejection
-from multicast_harness._internal.workflows.change_check.needs.state import (
+from multicast_harness._internal.workflows.needs.reloading import reload_rejection
+from multicast_harness._internal.workflows.needs.state import (
     SiteState,
     cluster_nodes,
     is_same_config,

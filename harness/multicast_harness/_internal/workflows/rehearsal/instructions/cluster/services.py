@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from enum import Enum, auto
 
 from multicast_harness._internal.site.cluster import ClusterConfig, Program
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState, cluster_nodes
+from multicast_harness._internal.workflows.needs.state import SiteState, cluster_nodes
 from multicast_harness._internal.workflows.rehearsal.instructions.files import quote
 from multicast_harness._internal.workflows.rehearsal.instructions.model import CommandBlock
 from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of

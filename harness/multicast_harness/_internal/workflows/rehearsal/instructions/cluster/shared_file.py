@@ -11,8 +11,8 @@ from dataclasses import replace
 from multicast_harness._internal.scenario.cluster_config.editing import file_text, with_version
 from multicast_harness._internal.site.cluster import ClusterConfig, Program
 from multicast_harness._internal.text import join_names
-from multicast_harness._internal.workflows.change_check.needs.reloading import reloaded
-from multicast_harness._internal.workflows.change_check.needs.state import (
+from multicast_harness._internal.workflows.needs.reloading import reloaded
+from multicast_harness._internal.workflows.needs.state import (
     SiteState,
     cluster_nodes,
     is_same_config,

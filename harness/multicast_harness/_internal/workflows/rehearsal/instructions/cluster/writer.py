@@ -8,7 +8,7 @@ from dataclasses import replace
 from multicast_harness._internal.scenario.cluster_config.editing import with_version
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.text import join_names
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
+from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.rehearsal.instructions.cluster import (
     local_files,
     services,

@@ -7,10 +7,10 @@ from functools import lru_cache
 from itertools import product
 
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.workflows.change_check.needs.assessment import Assessment
-from multicast_harness._internal.workflows.change_check.needs.catalogue import SSH, SSH_PORT
-from multicast_harness._internal.workflows.change_check.needs.delivery import Connection, Health
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
+from multicast_harness._internal.workflows.needs.assessment import Assessment
+from multicast_harness._internal.workflows.needs.catalogue import SSH, SSH_PORT
+from multicast_harness._internal.workflows.needs.delivery import Connection, Health
+from multicast_harness._internal.workflows.needs.state import SiteState
 
 
 @lru_cache(maxsize=16)

@@ -12,27 +12,27 @@ from weakref import WeakKeyDictionary
 
 from multicast_harness._internal.net.protocols.firewall.packet import UDP
 from multicast_harness._internal.site.cluster import ClusterConfig, LinkMode
-from multicast_harness._internal.workflows.change_check.needs.catalogue import (
+from multicast_harness._internal.workflows.needs.catalogue import (
     QUORUM,
     Need,
     NeedKind,
     corosync_needs,
     list_needs,
 )
-from multicast_harness._internal.workflows.change_check.needs.delivery import (
+from multicast_harness._internal.workflows.needs.delivery import (
     Connection,
     ConnectionOutcome,
     Health,
     Tracer,
 )
-from multicast_harness._internal.workflows.change_check.needs.membership import (
+from multicast_harness._internal.workflows.needs.membership import (
     Membership,
     derive_membership,
     incompatibility,
 )
-from multicast_harness._internal.workflows.change_check.needs.multicast import MulticastDelivery
-from multicast_harness._internal.workflows.change_check.needs.outcome_cache import OutcomeCache
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState, cluster_nodes
+from multicast_harness._internal.workflows.needs.multicast import MulticastDelivery
+from multicast_harness._internal.workflows.needs.outcome_cache import OutcomeCache
+from multicast_harness._internal.workflows.needs.state import SiteState, cluster_nodes
 
 Pair = tuple[str, str]
 _MEMBERSHIPS: WeakKeyDictionary[SiteState, Membership] = WeakKeyDictionary()

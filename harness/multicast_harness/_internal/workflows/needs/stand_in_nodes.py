@@ -13,8 +13,8 @@ from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.devices import STANDARD_MTU
 from multicast_harness._internal.site.hosts import HostRoute
 from multicast_harness._internal.text import abbreviate
-from multicast_harness._internal.workflows.change_check.needs.outside_hosts import subnet_containing
-from multicast_harness._internal.workflows.change_check.needs.state import (
+from multicast_harness._internal.workflows.needs.outside_hosts import subnet_containing
+from multicast_harness._internal.workflows.needs.state import (
     SiteState,
     cluster_nodes,
     link_addresses,

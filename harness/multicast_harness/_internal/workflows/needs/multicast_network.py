@@ -19,8 +19,8 @@ from multicast_harness._internal.ingest.draft.text import node_data
 from multicast_harness._internal.site.devices import State
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
-from multicast_harness._internal.workflows.change_check.needs.switching import ActivePort, Outage, outer_tag
+from multicast_harness._internal.workflows.needs.state import SiteState
+from multicast_harness._internal.workflows.needs.switching import ActivePort, Outage, outer_tag
 
 _BOND_MODES = {Bundling.LACP: "802.3ad", Bundling.STATIC: "balance-xor"}
 

@@ -11,14 +11,17 @@ from dataclasses import replace
 from functools import cached_property
 
 from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.service_files import all_files, firewalld_item
+from multicast_harness._internal.ingest.bundles.service_files import (
+    all_files,
+    firewalld_item,
+    is_proxmox_file,
+)
 from multicast_harness._internal.ingest.draft.firewall.rule_texts import listing_of
+from multicast_harness._internal.ingest.file_keys import file_key
 from multicast_harness._internal.ingest.file_parser import digest_of
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import FLUSH_RULESET
 from multicast_harness._internal.site.firewall import Table
-from multicast_harness._internal.workflows.change_check.inputs.file_keys import file_key
-from multicast_harness._internal.workflows.change_check.unevaluated import is_proxmox_file
 
 _SHARED_FOLDER, _NODE_FOLDER = "/etc/pve/", "/etc/pve/local/"
 _SHARED_PATH_BY_LOCAL = {

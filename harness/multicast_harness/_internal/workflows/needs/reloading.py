@@ -11,7 +11,7 @@ from dataclasses import replace
 from multicast_harness._internal.scenario.cluster_config.editing import text_with_settings
 from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
 from multicast_harness._internal.site.cluster import ClusterConfig, Program
-from multicast_harness._internal.workflows.change_check.needs.state import cluster_nodes, link_addresses
+from multicast_harness._internal.workflows.needs.state import cluster_nodes, link_addresses
 
 _TOTEM_KEYS = ("ip_version", "ip_dscp", "rrp_mode")
 """The ignored settings that only ``ClusterConfig.settings`` holds."""

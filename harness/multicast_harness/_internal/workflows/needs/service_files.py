@@ -9,7 +9,7 @@ from multicast_harness._internal.ingest.bundles.service_files import all_files
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.service_inputs import read_text
 from multicast_harness._internal.site.names import match_device_name
-from multicast_harness._internal.workflows.change_check.needs.state import ServiceFile
+from multicast_harness._internal.workflows.needs.state import ServiceFile
 
 CEPH_CONF, KEEPALIVED_CONF = "ceph.conf", "keepalived.conf"
 

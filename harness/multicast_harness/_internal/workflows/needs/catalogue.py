@@ -16,21 +16,21 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.ceph import CephConfig
 from multicast_harness._internal.site.cluster import ClusterConfig, Transport
 from multicast_harness._internal.site.devices import STANDARD_MTU
-from multicast_harness._internal.workflows.change_check.needs.delivery import (
+from multicast_harness._internal.workflows.needs.delivery import (
     CLIENT_PORT,
     Connection,
     ConnectionOutcome,
     Health,
 )
-from multicast_harness._internal.workflows.change_check.needs.flows import NamedFlow
-from multicast_harness._internal.workflows.change_check.needs.state import (
+from multicast_harness._internal.workflows.needs.flows import NamedFlow
+from multicast_harness._internal.workflows.needs.state import (
     ByIdentity,
     SharedAddress,
     SiteState,
     link_addresses,
     parse_address,
 )
-from multicast_harness._internal.workflows.change_check.needs.versions import CLUSTER, PUBLIC
+from multicast_harness._internal.workflows.needs.versions import CLUSTER, PUBLIC
 
 QUORUM, QUORUM_DEVICE, SSH = "quorum", "qdevice", "ssh"
 _FIRST_PORT = 5405

@@ -18,13 +18,13 @@ from weakref import WeakKeyDictionary
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.workflows.change_check.needs.delivery import Connection, ConnectionOutcome
-from multicast_harness._internal.workflows.change_check.needs.state import (
+from multicast_harness._internal.workflows.needs.delivery import Connection, ConnectionOutcome
+from multicast_harness._internal.workflows.needs.state import (
     ByIdentity,
     RolloutSetting,
     SiteState,
 )
-from multicast_harness._internal.workflows.change_check.needs.switching import ActivePort, PortKey
+from multicast_harness._internal.workflows.needs.switching import ActivePort, PortKey
 
 _Version = TypeVar("_Version")
 

@@ -7,8 +7,8 @@ from collections.abc import Mapping
 from multicast_harness._internal.ingest.draft.site_network.hosts import OwnAddress
 from multicast_harness._internal.ingest.draft.site_network.queriers import trunks_to_possible_queriers
 from multicast_harness._internal.site.port_index import PortIndex
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
-from multicast_harness._internal.workflows.change_check.needs.switching import outer_tag
+from multicast_harness._internal.workflows.needs.state import SiteState
+from multicast_harness._internal.workflows.needs.switching import outer_tag
 
 
 def describe_unknown_querier(state: SiteState, members: Mapping[str, OwnAddress]) -> str:

@@ -10,23 +10,23 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import I
 from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.ingest.draft.site_network.wiring import Card
+from multicast_harness._internal.ingest.edited_archives import apply_edits
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.changes import SiteChange
 from multicast_harness._internal.site.names import match_device_name
-from multicast_harness._internal.workflows.change_check.hosts.interfaces import inactive_interfaces
-from multicast_harness._internal.workflows.change_check.inputs.edited_archives import apply_edits
-from multicast_harness._internal.workflows.change_check.needs.assessment import Assessment, NeedResult
-from multicast_harness._internal.workflows.change_check.needs.catalogue import QUORUM, SSH
-from multicast_harness._internal.workflows.change_check.needs.delivery import Health
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState
-from multicast_harness._internal.workflows.change_check.needs.versions import resolve_versions
+from multicast_harness._internal.workflows.needs.assessment import Assessment, NeedResult
+from multicast_harness._internal.workflows.needs.catalogue import QUORUM, SSH
+from multicast_harness._internal.workflows.needs.delivery import Health
+from multicast_harness._internal.workflows.needs.interfaces import inactive_interfaces
+from multicast_harness._internal.workflows.needs.state import SiteState
+from multicast_harness._internal.workflows.needs.versions import resolve_versions
 from multicast_harness._internal.workflows.planned.folder import planned_site
 
 _NOT_DIAGNOSED = frozenset({QUORUM, SSH, "api"})
 """Quorum follows from the links, and a healthy cluster may block the management ports on purpose."""
 
 
-class NeedsCheck:
+class SiteNeeds:
     """The needs of a site before and after changes. ``unmet`` holds the diagnosed needs that are not healthy.
 
     If ``listed`` is given, an interface that the files do not start counts as down unless it is listed as

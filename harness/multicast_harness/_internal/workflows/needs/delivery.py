@@ -22,7 +22,7 @@ from multicast_harness._internal.net.protocols.firewall.packet import (
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.access_lists import denies
 from multicast_harness._internal.site.hosts import TUNNELS
-from multicast_harness._internal.workflows.change_check.needs.switching import (
+from multicast_harness._internal.workflows.needs.switching import (
     ActivePort,
     Switching,
     VlanSegment,

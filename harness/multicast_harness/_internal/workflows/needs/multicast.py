@@ -25,25 +25,25 @@ from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.devices import FirewallCommand
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.workflows.change_check.delivery_check import (
+from multicast_harness._internal.workflows.needs.delivery import (
+    Connection,
+    ConnectionOutcome,
+    Health,
+)
+from multicast_harness._internal.workflows.needs.delivery_check import (
     HOUR_S,
     DeliveryLoss,
     Pair,
     measure_delivery,
 )
-from multicast_harness._internal.workflows.change_check.needs.delivery import (
-    Connection,
-    ConnectionOutcome,
-    Health,
-)
-from multicast_harness._internal.workflows.change_check.needs.membership_filters import (
+from multicast_harness._internal.workflows.needs.membership_filters import (
     MembershipFilter,
     membership_filter,
 )
-from multicast_harness._internal.workflows.change_check.needs.multicast_network import describe_network
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState, link_addresses
-from multicast_harness._internal.workflows.change_check.needs.unknown_queriers import describe_unknown_querier
-from multicast_harness._internal.workflows.change_check.workload import Workload
+from multicast_harness._internal.workflows.needs.multicast_network import describe_network
+from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses
+from multicast_harness._internal.workflows.needs.unknown_queriers import describe_unknown_querier
+from multicast_harness._internal.workflows.needs.workload import Workload
 from multicast_harness._internal.workflows.trial import trial_scenario
 
 _Subnet = IPv4Network | IPv6Network

@@ -12,7 +12,7 @@ from multicast_harness._internal.net.protocols.quorum.settling import Rings, Set
 from multicast_harness._internal.plan.workloads.quorum_rules import convert_options
 from multicast_harness._internal.site.cluster import ClusterConfig, Program, Transport
 from multicast_harness._internal.text import join_names
-from multicast_harness._internal.workflows.change_check.needs.state import SiteState, cluster_nodes
+from multicast_harness._internal.workflows.needs.state import SiteState, cluster_nodes
 
 _STOPPED = SettledQuorum()
 

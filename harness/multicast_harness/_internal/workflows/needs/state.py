@@ -22,8 +22,8 @@ from multicast_harness._internal.ingest.node_firewalls import (
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.ceph import CephConfig
 from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Transport
-from multicast_harness._internal.workflows.change_check.needs.flows import NamedFlow
-from multicast_harness._internal.workflows.change_check.needs.switching import (
+from multicast_harness._internal.workflows.needs.flows import NamedFlow
+from multicast_harness._internal.workflows.needs.switching import (
     Outage,
     PoweredLayout,
     Switching,

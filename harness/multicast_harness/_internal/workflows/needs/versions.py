@@ -18,6 +18,7 @@ from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.ingest.draft.site_network.meshes import find_direct_cables
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.ingest.draft.site_network.wiring import Card, SwitchLink, Wiring
+from multicast_harness._internal.ingest.edited_archives import has_edited_front_end
 from multicast_harness._internal.ingest.host_files import find_host_files
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.node_firewalls import FirewallFiles, SiteFirewalls
@@ -28,28 +29,27 @@ from multicast_harness._internal.site.descriptions import link_labels
 from multicast_harness._internal.site.host_files import HostFile
 from multicast_harness._internal.site.names import base_name, match_device_name, to_scenario_name
 from multicast_harness._internal.site.neighbours import Neighbour
-from multicast_harness._internal.workflows.change_check.cluster_versions import (
+from multicast_harness._internal.workflows.needs.card_names import renamed_cards
+from multicast_harness._internal.workflows.needs.cluster_versions import (
     resolve_clusters,
     version_assumptions,
 )
-from multicast_harness._internal.workflows.change_check.hosts.card_names import renamed_cards
-from multicast_harness._internal.workflows.change_check.hosts.interfaces import inactive_interfaces
-from multicast_harness._internal.workflows.change_check.inputs.edited_archives import has_edited_front_end
-from multicast_harness._internal.workflows.change_check.needs.flows import NamedFlow
-from multicast_harness._internal.workflows.change_check.needs.outside_hosts import (
+from multicast_harness._internal.workflows.needs.flows import NamedFlow
+from multicast_harness._internal.workflows.needs.interfaces import inactive_interfaces
+from multicast_harness._internal.workflows.needs.outside_hosts import (
     OutsideHosts,
     interface_addresses,
 )
-from multicast_harness._internal.workflows.change_check.needs.service_files import (
+from multicast_harness._internal.workflows.needs.service_files import (
     owners_of,
     read_service_files,
 )
-from multicast_harness._internal.workflows.change_check.needs.stand_in_nodes import (
+from multicast_harness._internal.workflows.needs.stand_in_nodes import (
     USUAL_PREFIX,
     stand_in_assumptions,
     stand_in_node,
 )
-from multicast_harness._internal.workflows.change_check.needs.state import (
+from multicast_harness._internal.workflows.needs.state import (
     RolloutSetting,
     SharedAddress,
     SiteState,
@@ -57,7 +57,7 @@ from multicast_harness._internal.workflows.change_check.needs.state import (
     link_addresses,
     parse_address,
 )
-from multicast_harness._internal.workflows.change_check.needs.switching import reachable_vlans
+from multicast_harness._internal.workflows.needs.switching import reachable_vlans
 
 PUBLIC, CLUSTER = "public", "cluster"
 """The names of Ceph's networks."""
