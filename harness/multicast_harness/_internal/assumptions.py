@@ -63,6 +63,7 @@ class AssumptionCode(StrEnum):
     """The assumption counts further assumptions of its kind, which are not listed."""
 
     NODE_FAULT = "node-fault", AssumptionKind.OBSERVED_FAULT
+    START_MISMATCH = "start-mismatch", AssumptionKind.OBSERVED_FAULT
 
     SWITCH_SETTING = "switch-setting", AssumptionKind.NOT_MODELLED
     SWITCH_PORT = "switch-port", AssumptionKind.NOT_MODELLED
