@@ -23,6 +23,7 @@ from multicast_harness._internal.workflows.needs.delivery import (
     Connection,
     ConnectionOutcome,
     Health,
+    Route,
     Tracer,
 )
 from multicast_harness._internal.workflows.needs.membership import (
@@ -90,6 +91,12 @@ class Assessment:
             outcome = self._evaluate(connection)
             self._outcomes[connection] = outcome
         return outcome
+
+    def routes(self, connection: Connection) -> tuple[Route, ...]:
+        """Return the routes of a connection's requests and replies, without simulating snooping."""
+        if connection.sender in self.state.off or connection.receiver in self.state.off:
+            return ()
+        return self._traced.outcome(connection).routes
 
     def _evaluate(self, connection: Connection) -> ConnectionOutcome:
         """Trace a connection, and simulate the effect of snooping if it is the cluster's multicast."""

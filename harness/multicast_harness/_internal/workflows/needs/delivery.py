@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from itertools import product
 from typing import NamedTuple
@@ -22,6 +22,7 @@ from multicast_harness._internal.net.protocols.firewall.packet import (
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.access_lists import denies
 from multicast_harness._internal.site.hosts import TUNNELS
+from multicast_harness._internal.workflows.needs.hops import HostHop, PortHop
 from multicast_harness._internal.workflows.needs.switching import (
     ActivePort,
     Switching,
@@ -71,13 +72,22 @@ class Connection:
     needs_equal_mtus: bool = False
 
 
+class Route(NamedTuple):
+    """The way of a connection in one direction. ``size`` is its largest packet that all MTUs allow."""
+
+    source: Address
+    hops: tuple[HostHop | PortHop, ...]
+    size: int
+
+
 @dataclass(frozen=True, slots=True)
 class ConnectionOutcome:
     """The result for a connection. ``is_guess`` is true if a fault may be due to guessed cabling.
 
     ``mtu`` is the size of the largest packet that passes, and is 0 if none does. ``place`` is the file and
     line of a firewall rule that the reason cites. ``needs_tracking`` is true if the receiver's firewall
-    accepts the packets only as replies to its own.
+    accepts the packets only as replies to its own. ``routes`` holds the route of the requests and that of the
+    replies, even if a filter drops them. It is empty if there is no path.
     """
 
     health: Health = Health.HEALTHY
@@ -86,6 +96,7 @@ class ConnectionOutcome:
     mtu: int = 0
     place: tuple[str, int] | None = None
     needs_tracking: bool = False
+    routes: tuple[Route, ...] = field(default=(), compare=False, repr=False)
 
 
 class _Undeliverable(Exception):  # noqa: N818  a result rather than an error
@@ -112,6 +123,7 @@ class _Path:
     ports: tuple[ActivePort, ...]
     limits: tuple[tuple[int, str], ...]
     weakness: str
+    hops: tuple[HostHop | PortHop, ...]
 
     @property
     def is_guess(self) -> bool:
@@ -146,16 +158,24 @@ class Tracer:
 
     def evaluate(self, connection: Connection) -> ConnectionOutcome:
         """Return whether a new connection works in both directions, at full size and with its redundancy."""
+        sender, receiver = connection.sender, connection.receiver
         try:
-            return self._evaluate(connection)
+            forward_path = self._path(sender, receiver, connection.destination, connection.source)
+            return_path = self._path(receiver, sender, forward_path.source, connection.destination)
         except _Undeliverable as failure:
             return failure.outcome
+        try:
+            outcome = self._evaluate(connection, forward_path, return_path)
+        except _Undeliverable as failure:
+            outcome = failure.outcome
+        routes = [_as_route(connection, forward_path)]
+        if connection.group is None:
+            routes.append(_as_route(connection, return_path))
+        return replace(outcome, routes=tuple(routes))
 
-    def _evaluate(self, connection: Connection) -> ConnectionOutcome:
-        """Like ``evaluate``, but raise _Undeliverable if even a small packet does not arrive."""
+    def _evaluate(self, connection: Connection, forward_path: _Path, return_path: _Path) -> ConnectionOutcome:
+        """Evaluate a connection on its paths. Raise _Undeliverable if even a small packet does not arrive."""
         sender, receiver = connection.sender, connection.receiver
-        forward_path = self._path(sender, receiver, connection.destination, connection.source)
-        return_path = self._path(receiver, sender, forward_path.source, connection.destination)
         request = _first_packet(connection, forward_path.source)
         _check_access_lists(forward_path, request)
         if connection.group is not None:  # Multicast gets no reply.
@@ -323,6 +343,11 @@ class Tracer:
                 ports=ports,
                 limits=limits,
                 weakness=weakness,
+                hops=(
+                    *self._uplink_hops(sender.name, out_interface, start, is_sender=True),
+                    *[PortHop(port=port, vlan=start.segment.vlan) for port in between],
+                    *self._uplink_hops(receiver.name, in_interface, end, is_sender=False),
+                ),
             )
 
         # There is no path. The first uplink of each host explains why.
@@ -334,6 +359,18 @@ class Tracer:
             sender_place = _describe_place(sender.name, out_interface, near.port, near.segment)
             reason = f"{receiver_place}, but {sender_place}"
         raise _Undeliverable(reason, is_guess=near.port.is_guess or far.port.is_guess)
+
+    def _uplink_hops(
+        self, host: str, interface: str, entry: _Entry, *, is_sender: bool
+    ) -> Iterator[HostHop | PortHop]:
+        """Yield the cards of an uplink that have a carrier, and their ports."""
+        layers = (interface, *entry.exit.layers)
+        for card, port in self._switching.carriers(host, entry.exit.uplink):
+            # All members of a LAG carry traffic, and they have the same port.
+            is_standby = port.key != entry.port.key
+            vlan = port.vlan(outer_tag(entry.exit)) or entry.segment.vlan
+            yield HostHop(card=card, layers=layers, tag=outer_tag(entry.exit), is_standby=is_standby)
+            yield PortHop(port=port, vlan=vlan, sender=interface if is_sender else "", is_standby=is_standby)
 
     def _describe_missing_link(self, near: VlanSegment, far: VlanSegment) -> str:
         """Explain why two switches do not share a VLAN. The first faulty trunk is taken as the cause."""
@@ -432,7 +469,15 @@ def _joined(to_router: _Path, from_router: _Path) -> _Path:
         interfaces=(departure_interface, arrival_interface),
         ports=(*to_router.ports, *from_router.ports),
         weakness=to_router.weakness or from_router.weakness,
+        hops=(*to_router.hops, *from_router.hops),
     )
+
+
+def _as_route(connection: Connection, path: _Path) -> Route:
+    size = min(mtu for mtu, _ in path.limits)
+    if connection.size:
+        size = min(size, connection.size)
+    return Route(source=path.source, hops=path.hops, size=size)
 
 
 def _first_packet(connection: Connection, source: Address) -> Packet:

@@ -63,7 +63,8 @@ class ActivePort:
     """A port or LAG that has a carrier. ``vlans`` includes the ``untagged`` VLAN if the port carries it.
 
     ``delay_s`` is the time for which the port blocks a VLAN that it gains. ``fault`` states why the port
-    forwards nothing. ``location`` cites the line that sets its VLANs.
+    forwards nothing. ``location`` cites the line that sets its VLANs. ``members`` holds the switch and the
+    name of each physical port that has a carrier, and is empty for an unknown port.
     """
 
     key: PortKey
@@ -73,6 +74,7 @@ class ActivePort:
     untagged: int | None
     mtu: int = LARGEST_MTU
     cards: tuple[Card, ...] = ()
+    members: tuple[tuple[str, str], ...] = ()
     bundling: Bundling = Bundling.NONE
     lacp: str = ""
     """The mode of a configured LAG: active, passive or off. It is empty for any other port."""
@@ -232,6 +234,7 @@ class Switching:
             title=f"{group.name} on {name}",
             vlans=vlans,
             untagged=untagged_vlan(group),
+            members=tuple(sorted(ends)),
             mtu=min(mtu or STANDARD_MTU for mtu in mtus),
             bundling=lag_bundling(group),
             lacp=_lacp_mode(groups.values()),

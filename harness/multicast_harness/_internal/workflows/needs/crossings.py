@@ -1,0 +1,166 @@
+"""Find the cards and ports that the needs' traffic crosses in a way that the running site has not tested.
+
+The model lacks some settings and devices. While the site works, each of them is known to pass the traffic
+that crosses it today. It can decide the result of a change only where the traffic crosses it in a new way.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Iterator
+from dataclasses import dataclass, field
+from enum import StrEnum
+from typing import Generic, NamedTuple, TypeVar
+
+from multicast_harness._internal.workflows.needs.assessment import Assessment
+from multicast_harness._internal.workflows.needs.catalogue import Need, list_needs
+from multicast_harness._internal.workflows.needs.delivery import Connection, Route
+from multicast_harness._internal.workflows.needs.hops import HostHop, PortHop
+from multicast_harness._internal.workflows.needs.state import SiteState
+
+_Hop = TypeVar("_Hop", HostHop, PortHop)
+
+
+class Aspect(StrEnum):
+    """A property of the traffic at a card or port, from the most to the least fundamental."""
+
+    PORT = "port"
+    """The card or the physical port itself."""
+    VLAN = "vlan"
+    SENDER = "sender"
+    """The address and the interface from which a host sends through its own card and port."""
+    ADDRESS = "address"
+    """The source or destination address, which may be a multicast group."""
+    PROTOCOL = "protocol"
+    """The IP protocol and the port number of the service."""
+    SIZE = "size"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class NewCrossing(Generic[_Hop]):
+    """A hop at which a need's traffic is new in some ``aspects``. ``need`` is the title of the need."""
+
+    hop: _Hop
+    need: str
+    aspects: frozenset[Aspect]
+
+    def describe(self) -> str:
+        """Return a clause that states the most fundamental difference."""
+        hop = self.hop
+        place = hop.port.title if isinstance(hop, PortHop) else f"{hop.card.name} of {hop.card.host}"
+        verb = "would cross" if hop.is_standby else "crosses"
+        condition = " after a failover" if hop.is_standby else ""
+        aspect = next(aspect for aspect in Aspect if aspect in self.aspects)
+        return f"{self.need} {verb} {place} {_DIFFERENCES[aspect]}{condition}"
+
+
+_DIFFERENCES = {
+    Aspect.PORT: "for the first time",
+    Aspect.VLAN: "in a new VLAN",
+    Aspect.SENDER: "from a new address or interface",
+    Aspect.ADDRESS: "with a new address",
+    Aspect.PROTOCOL: "with a new protocol or port number",
+    Aspect.SIZE: "with larger packets",
+}
+
+
+class NewCrossings(NamedTuple):
+    """The new crossings of the hosts' cards and of the switch ports, in the order of the needs."""
+
+    cards: list[NewCrossing[HostHop]]
+    ports: list[NewCrossing[PortHop]]
+
+
+@dataclass(slots=True)
+class _ProvenTraffic:
+    """The traffic that has crossed one card or physical port."""
+
+    values: set[tuple[Aspect, Hashable]] = field(default_factory=set)
+    largest_size: int = 0
+
+
+class ProvenPaths:
+    """The traffic of the needs at each card and port of a running site."""
+
+    def __init__(self, running: SiteState) -> None:
+        self._active: dict[Hashable, _ProvenTraffic] = {}
+        self._available: dict[Hashable, _ProvenTraffic] = {}
+        """Like ``_active``, but with the traffic that a standby link could take over."""
+        for _, connection, route in traced_routes(running):
+            for hop in route.hops:
+                self._record(self._available, connection, route, hop)
+                if not hop.is_standby:
+                    self._record(self._active, connection, route, hop)
+
+    @staticmethod
+    def _record(
+        tested: dict[Hashable, _ProvenTraffic], connection: Connection, route: Route, hop: HostHop | PortHop
+    ) -> None:
+        for place in _places(hop):
+            traffic = tested.setdefault(place, _ProvenTraffic())
+            traffic.values.update(_values(connection, route, hop))
+            traffic.largest_size = max(traffic.largest_size, route.size)
+
+    def new_crossings(self, state: SiteState) -> NewCrossings:
+        """Return the hops at which the traffic of another state of the site is new."""
+        cards: dict[Hashable, NewCrossing[HostHop]] = {}
+        ports: dict[Hashable, NewCrossing[PortHop]] = {}
+        for need, connection, route in traced_routes(state):
+            for hop in route.hops:
+                aspects = self._new_aspects(connection, route, hop)
+                if not aspects:
+                    continue
+                if isinstance(hop, HostHop):
+                    cards.setdefault((hop, aspects), NewCrossing(hop=hop, need=need.title, aspects=aspects))
+                else:
+                    key = hop.port.key, hop.vlan, hop.is_standby, aspects
+                    ports.setdefault(key, NewCrossing(hop=hop, need=need.title, aspects=aspects))
+        return NewCrossings(cards=list(cards.values()), ports=list(ports.values()))
+
+    def _new_aspects(self, connection: Connection, route: Route, hop: HostHop | PortHop) -> frozenset[Aspect]:
+        # A standby link is untested in both states, so it matters only if it must take over other traffic.
+        tested = self._available if hop.is_standby else self._active
+        aspects = set()
+        for place in _places(hop):
+            traffic = tested.get(place)
+            if traffic is None:
+                return frozenset(Aspect)
+            for aspect, value in _values(connection, route, hop):
+                if (aspect, value) not in traffic.values:
+                    aspects.add(aspect)
+            if route.size > traffic.largest_size:
+                aspects.add(Aspect.SIZE)
+        return frozenset(aspects)
+
+
+def traced_routes(state: SiteState) -> Iterator[tuple[Need, Connection, Route]]:
+    """Yield each route of each connection that the cluster needs in a state."""
+    assessment = Assessment(state)
+    for need in list_needs(state):
+        if need.name in state.setting.ignored:
+            continue
+        for connection in need.connections:
+            for route in assessment.routes(connection):
+                yield need, connection, route
+
+
+def _places(hop: HostHop | PortHop) -> tuple[Hashable, ...]:
+    """Return the card of a hop, or its physical ports. An unknown port has only its key."""
+    if isinstance(hop, HostHop):
+        return (("card", *hop.card),)
+    return hop.port.members or (hop.port.key,)
+
+
+def _values(
+    connection: Connection, route: Route, hop: HostHop | PortHop
+) -> Iterator[tuple[Aspect, Hashable]]:
+    """Yield the properties of a connection's packets at a hop, except for their size."""
+    if isinstance(hop, HostHop):
+        yield Aspect.VLAN, hop.tag
+        yield Aspect.SENDER, hop.layers
+    else:
+        yield Aspect.VLAN, hop.vlan
+        if hop.sender:
+            yield Aspect.SENDER, (route.source, hop.sender)
+    yield Aspect.ADDRESS, route.source
+    yield Aspect.ADDRESS, connection.group or connection.destination
+    yield Aspect.PROTOCOL, (connection.protocol, connection.port)

@@ -1,0 +1,35 @@
+"""The network cards and switch ports that a traced packet crosses."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from multicast_harness._internal.ingest.draft.site_network.wiring import Card
+from multicast_harness._internal.workflows.needs.switching import ActivePort
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class HostHop:
+    """A card of a host, with the interfaces above it that the packet crosses and its outer VLAN tag.
+
+    ``is_standby`` is true if the card would carry the packet only after a failover.
+    """
+
+    card: Card
+    layers: tuple[str, ...]
+    tag: int | None
+    is_standby: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PortHop:
+    """A port or LAG, and the VLAN in which the packet crosses it.
+
+    ``sender`` names the host's interface if the packet enters the switches at this port. ``is_standby`` is
+    true if the port would carry the packet only after a failover.
+    """
+
+    port: ActivePort
+    vlan: int
+    sender: str = ""
+    is_standby: bool = False
