@@ -101,7 +101,10 @@ class DraftSwitches:
             line = next(iter(self._lines.get((switch, subject), ())), None)
         if line is None:
             return code.assumption(file=ledger.source, reason=reason)
-        return code.assumption(file=ledger.source, line=line.number, text=quote(line.text), reason=reason)
+        assumption = code.assumption(
+            file=ledger.source, line=line.number, text=quote(line.text), reason=reason
+        )
+        return assumption.with_topic(ledger.topic(line))
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -12,7 +12,7 @@ from functools import cached_property, partial
 from ipaddress import IPv6Address
 
 from multicast_harness._internal.analysis.verdicts.model import FencingState
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode, AssumptionTopic
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.ingest.draft.fencing import guess_fencing
@@ -33,6 +33,7 @@ from multicast_harness._internal.workflows.change_check.cluster_check import (
 from multicast_harness._internal.workflows.change_check.comparison import NetworkComparison, compare
 from multicast_harness._internal.workflows.change_check.config_version import StaleVersion, stale_versions
 from multicast_harness._internal.workflows.change_check.deliberate_moves import DeliberateMoves, Finding
+from multicast_harness._internal.workflows.change_check.dependencies import LineDependencies
 from multicast_harness._internal.workflows.change_check.hosts import cluster_lines
 from multicast_harness._internal.workflows.change_check.hosts.changes import host_findings
 from multicast_harness._internal.workflows.change_check.hosts.firewall_lines import firewall_findings
@@ -62,7 +63,6 @@ from multicast_harness._internal.workflows.change_check.simulation_limits import
     are_fully_modelled,
     find_obstacles,
     has_real_workload,
-    interferes,
     why_inconclusive,
 )
 from multicast_harness._internal.workflows.change_check.site import (
@@ -322,6 +322,8 @@ class ChangeCheck:
         findings = list(DeliberateMoves(self.needs, cluster_changes).revise(findings))
         findings += list(self.needs.uncertain_needs(findings))
         findings += self.needs.tracking_assumptions()
+        dependencies = LineDependencies((self.needs.old, self.needs.new), (self._before, self._after))
+        findings += dependencies.doubts([self.needs.new])
         if self._options.checks_order:
             findings += self.needs.precautions()
         return findings
@@ -591,7 +593,8 @@ class ChangeCheck:
         if not obstacles or not self._simulated_lines:
             return []
         reason = f"the effect of this change depends on {obstacles[0].location}: {obstacles[0].reason}"
-        return self._report_unverified(reason, needs_input=any(map(interferes, obstacles)))
+        needs_input = any(entry.has_topic(AssumptionTopic.MULTICAST_CONTROL) for entry in obstacles)
+        return self._report_unverified(reason, needs_input=needs_input)
 
 
 def _announce(on_progress: Callable[[int, str], None], done: int, where: str, step: str) -> None:

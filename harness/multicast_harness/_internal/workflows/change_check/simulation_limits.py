@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionKind, AssumptionTopic
-from multicast_harness._internal.ingest.configs.base.line_coverage import MULTICAST_CONTROL_SYNTAX
 from multicast_harness._internal.ingest.draft.model import Draft
 from multicast_harness._internal.site.devices import vlan_subject
 from multicast_harness._internal.workflows.change_check.comparison import NetworkComparison
@@ -65,7 +64,7 @@ def has_real_workload(comparisons: Sequence[NetworkComparison], inventory: Inven
         return False  # a filter that disconnects the nodes would go unnoticed
     if not (network.today.workload.transport and network.planned.workload.transport):
         return False  # the traffic was generic
-    return not any(map(interferes, network.planned.draft.assumptions))
+    return not _multicast_controls(network.planned.draft)
 
 
 def find_obstacles(
@@ -86,7 +85,7 @@ def find_obstacles(
             if is_about_host and assumption.kind is AssumptionKind.STAND_IN:
                 obstacles.append(assumption)
     for network in with_multicast:
-        obstacles += filter(interferes, network.planned.draft.assumptions)
+        obstacles += _multicast_controls(network.planned.draft)
     return obstacles
 
 
@@ -95,7 +94,6 @@ def are_fully_modelled(files: Collection[str], cluster: Draft) -> bool:
     return not any(assumption.file in files for assumption in cluster.assumptions)
 
 
-def interferes(assumption: Assumption) -> bool:
-    """Return whether an assumption could hide an outage that a snooping or querier change causes."""
-    has_keyword = MULTICAST_CONTROL_SYNTAX.search(assumption.text) is not None  # the quoted input line
-    return has_keyword or assumption.has_topic(AssumptionTopic.MULTICAST_CONTROL)
+def _multicast_controls(draft: Draft) -> list[Assumption]:
+    """Return the ignored filters and IGMP settings that the queries and reports of a network cross."""
+    return [entry for entry in draft.assumptions if entry.has_topic(AssumptionTopic.MULTICAST_CONTROL)]

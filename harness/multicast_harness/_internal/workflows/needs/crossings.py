@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Generic, NamedTuple, TypeVar
 
+from multicast_harness._internal.net.protocols.firewall.packet import UDP
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.catalogue import Need, list_needs
 from multicast_harness._internal.workflows.needs.delivery import Connection, Route
@@ -28,8 +29,10 @@ class Aspect(StrEnum):
     VLAN = "vlan"
     SENDER = "sender"
     """The address and the interface from which a host sends through its own card and port."""
+    GROUP = "group"
+    """The multicast group, unless it is a link-local group, which switches flood."""
     ADDRESS = "address"
-    """The source or destination address, which may be a multicast group."""
+    """The source or destination address."""
     PROTOCOL = "protocol"
     """The IP protocol and the port number of the service."""
     SIZE = "size"
@@ -47,16 +50,16 @@ class NewCrossing(Generic[_Hop]):
         """Return a clause that states the most fundamental difference."""
         hop = self.hop
         place = hop.port.title if isinstance(hop, PortHop) else f"{hop.card.name} of {hop.card.host}"
-        verb = "would cross" if hop.is_standby else "crosses"
-        condition = " after a failover" if hop.is_standby else ""
+        verb = "may cross" if hop.is_standby else "crosses"
         aspect = next(aspect for aspect in Aspect if aspect in self.aspects)
-        return f"{self.need} {verb} {place} {_DIFFERENCES[aspect]}{condition}"
+        return f"{self.need} {verb} {place} {_DIFFERENCES[aspect]}"
 
 
 _DIFFERENCES = {
     Aspect.PORT: "for the first time",
     Aspect.VLAN: "in a new VLAN",
     Aspect.SENDER: "from a new address or interface",
+    Aspect.GROUP: "with a new multicast group",
     Aspect.ADDRESS: "with a new address",
     Aspect.PROTOCOL: "with a new protocol or port number",
     Aspect.SIZE: "with larger packets",
@@ -85,8 +88,11 @@ class ProvenPaths:
         self._active: dict[Hashable, _ProvenTraffic] = {}
         self._available: dict[Hashable, _ProvenTraffic] = {}
         """Like ``_active``, but with the traffic that a standby link could take over."""
+        self._vlans: set[tuple[str, int]] = set()
         for _, connection, route in traced_routes(running):
             for hop in route.hops:
+                if isinstance(hop, PortHop):
+                    self._vlans.update((switch, hop.vlan) for switch in hop.switches)
                 self._record(self._available, connection, route, hop)
                 if not hop.is_standby:
                     self._record(self._active, connection, route, hop)
@@ -100,6 +106,10 @@ class ProvenPaths:
             traffic.values.update(_values(connection, route, hop))
             traffic.largest_size = max(traffic.largest_size, route.size)
 
+    def has_carried(self, switch: str, vlan: int) -> bool:
+        """Return whether any need's traffic crosses a switch in a VLAN."""
+        return (switch, vlan) in self._vlans
+
     def new_crossings(self, state: SiteState) -> NewCrossings:
         """Return the hops at which the traffic of another state of the site is new."""
         cards: dict[Hashable, NewCrossing[HostHop]] = {}
@@ -112,7 +122,7 @@ class ProvenPaths:
                 if isinstance(hop, HostHop):
                     cards.setdefault((hop, aspects), NewCrossing(hop=hop, need=need.title, aspects=aspects))
                 else:
-                    key = hop.port.key, hop.vlan, hop.is_standby, aspects
+                    key = hop.port.key, hop.vlan, hop.is_standby, hop.is_routed, bool(hop.sender), aspects
                     ports.setdefault(key, NewCrossing(hop=hop, need=need.title, aspects=aspects))
         return NewCrossings(cards=list(cards.values()), ports=list(ports.values()))
 
@@ -123,7 +133,8 @@ class ProvenPaths:
         for place in _places(hop):
             traffic = tested.get(place)
             if traffic is None:
-                return frozenset(Aspect)
+                aspects.add(Aspect.PORT)
+                traffic = _ProvenTraffic()
             for aspect, value in _values(connection, route, hop):
                 if (aspect, value) not in traffic.values:
                     aspects.add(aspect)
@@ -155,12 +166,15 @@ def _values(
 ) -> Iterator[tuple[Aspect, Hashable]]:
     """Yield the properties of a connection's packets at a hop, except for their size."""
     if isinstance(hop, HostHop):
-        yield Aspect.VLAN, hop.tag
+        vlan = hop.tag
         yield Aspect.SENDER, hop.layers
     else:
-        yield Aspect.VLAN, hop.vlan
+        vlan = hop.vlan
         if hop.sender:
             yield Aspect.SENDER, (route.source, hop.sender)
+    yield Aspect.VLAN, vlan
+    if connection.group is not None and connection.protocol == UDP:
+        yield Aspect.GROUP, (connection.group, vlan)
     yield Aspect.ADDRESS, route.source
     yield Aspect.ADDRESS, connection.group or connection.destination
     yield Aspect.PROTOCOL, (connection.protocol, connection.port)

@@ -344,9 +344,9 @@ class Tracer:
                 limits=limits,
                 weakness=weakness,
                 hops=(
-                    *self._uplink_hops(sender.name, out_interface, start, is_sender=True),
+                    *self._uplink_hops(sender, out_interface, start, is_sender=True),
                     *[PortHop(port=port, vlan=start.segment.vlan) for port in between],
-                    *self._uplink_hops(receiver.name, in_interface, end, is_sender=False),
+                    *self._uplink_hops(receiver, in_interface, end, is_sender=False),
                 ),
             )
 
@@ -361,13 +361,18 @@ class Tracer:
         raise _Undeliverable(reason, is_guess=near.port.is_guess or far.port.is_guess)
 
     def _uplink_hops(
-        self, host: str, interface: str, entry: _Entry, *, is_sender: bool
+        self, host: Host, interface: str, entry: _Entry, *, is_sender: bool
     ) -> Iterator[HostHop | PortHop]:
         """Yield the cards of an uplink that have a carrier, and their ports."""
         layers = (interface, *entry.exit.layers)
-        for card, port in self._switching.carriers(host, entry.exit.uplink):
-            # All members of a LAG carry traffic, and they have the same port.
-            is_standby = port.key != entry.port.key
+        carriers = self._switching.carriers(host.name, entry.exit.uplink)
+        # All members of a LAG carry traffic, and they have the same port.
+        has_backup = any(port.key != entry.port.key for _, port in carriers)
+        bond = host.device.lags.get(entry.exit.uplink.name)
+        has_primary = bond is not None and "primary" in bond.settings
+        for card, port in carriers:
+            # Without a primary member, the files do not show which one is active.
+            is_standby = port.key != entry.port.key or (has_backup and not has_primary)
             vlan = port.vlan(outer_tag(entry.exit)) or entry.segment.vlan
             yield HostHop(card=card, layers=layers, tag=outer_tag(entry.exit), is_standby=is_standby)
             yield PortHop(port=port, vlan=vlan, sender=interface if is_sender else "", is_standby=is_standby)
@@ -463,13 +468,15 @@ def _joined(to_router: _Path, from_router: _Path) -> _Path:
     """Return the whole path through a router."""
     departure_interface, _ = to_router.interfaces
     _, arrival_interface = from_router.interfaces
+    hops = (*to_router.hops, *from_router.hops)
+    routed_hops = [replace(hop, is_routed=True) if isinstance(hop, PortHop) else hop for hop in hops]
     # A router reports a packet that is too large, so only the links of the sender limit the size.
     return replace(
         to_router,
         interfaces=(departure_interface, arrival_interface),
         ports=(*to_router.ports, *from_router.ports),
         weakness=to_router.weakness or from_router.weakness,
-        hops=(*to_router.hops, *from_router.hops),
+        hops=tuple(routed_hops),
     )
 
 

@@ -12,7 +12,7 @@ from multicast_harness._internal.workflows.needs.switching import ActivePort
 class HostHop:
     """A card of a host, with the interfaces above it that the packet crosses and its outer VLAN tag.
 
-    ``is_standby`` is true if the card would carry the packet only after a failover.
+    ``is_standby`` is true if the card may carry the packet only after a failover.
     """
 
     card: Card
@@ -26,10 +26,17 @@ class PortHop:
     """A port or LAG, and the VLAN in which the packet crosses it.
 
     ``sender`` names the host's interface if the packet enters the switches at this port. ``is_standby`` is
-    true if the port would carry the packet only after a failover.
+    true if the port may carry the packet only after a failover. ``is_routed`` is true if the packet also
+    crosses a router.
     """
 
     port: ActivePort
     vlan: int
     sender: str = ""
     is_standby: bool = False
+    is_routed: bool = False
+
+    @property
+    def switches(self) -> set[str]:
+        """The switch of the port, or both peers of an MLAG."""
+        return {self.port.switch, *(switch for switch, _ in self.port.members)}

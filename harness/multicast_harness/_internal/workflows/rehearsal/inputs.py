@@ -12,6 +12,7 @@ from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.ingest.bundles import InputFileError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.tickets.editor import Command
+from multicast_harness._internal.workflows.change_check.dependencies import LineDependencies
 from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import (
     load_snapshots,
     parse_snapshots,
@@ -45,6 +46,7 @@ class Rollout:
     parser: StepParser
     given: RolloutProcedure | None
     assumptions: tuple[Assumption, ...]
+    dependencies: LineDependencies
 
     @property
     def source(self) -> str:
@@ -103,6 +105,7 @@ class RehearsalInputs:
             parser=parser,
             given=self._given_procedure(parser, edited),
             assumptions=versions.assumptions,
+            dependencies=LineDependencies(versions.states, sites),
         )
 
     def _given_procedure(self, parser: StepParser, edited: Sequence[SiteState]) -> RolloutProcedure | None:

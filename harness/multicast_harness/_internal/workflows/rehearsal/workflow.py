@@ -34,6 +34,7 @@ from multicast_harness._internal.workflows.rehearsal.rehearser import (
 )
 from multicast_harness._internal.workflows.rehearsal.result import NOT_YET_REHEARSED, Rehearsal
 from multicast_harness._internal.workflows.rehearsal.schedule import Slot
+from multicast_harness._internal.workflows.rehearsal.step_dependencies import step_dependencies
 from multicast_harness._internal.workflows.replica.budget import Budget
 from multicast_harness._internal.workflows.replica.scenario_runs import ScenarioRuns
 from multicast_harness._internal.workflows.replica.site_replica import SOURCE
@@ -174,7 +175,12 @@ def _result(
 ) -> Rehearsal:
     """Return the result for an outcome. ``gaps`` are the reasons why labs have not run all of it."""
     rollout, trial = request.rollout, outcome.recommended
-    unapplied = (*gaps, *_unapplied(outcome, rollout.parser, rollout.source), *request.end_state.unverified)
+    unapplied = (
+        *gaps,
+        *_unapplied(outcome, rollout.parser, rollout.source),
+        *request.end_state.unverified,
+        *step_dependencies(rollout, trial, request.end_state),
+    )
     doubts = list(_doubts(outcome.main))
     if request.lab and not outcome.main.is_rehearsed:
         doubts.append("this is a prediction that no lab has confirmed")
@@ -296,6 +302,7 @@ def _assumptions(request: RehearsalRequest, trial: ProcedureTrial, why_derived: 
         reason = f"accepted: {loss.reason}"
         yield AssumptionCode.CHANGE_OUT_OF_SCOPE.assumption(file=request.rollout.source, reason=reason)
     yield from request.rollout.assumptions
+    yield from request.rollout.dependencies.crossed_lines(request.rollout.parser.new)
     for reason in _differences_from_site(request.rollout, trial.scenario.slots, why_derived):
         yield AssumptionCode.REPLICA_STAND_IN.assumption(file=SOURCE, reason=reason)
     if trial.is_rehearsed:

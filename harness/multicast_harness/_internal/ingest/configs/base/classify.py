@@ -12,7 +12,6 @@ from contextlib import suppress
 from functools import lru_cache
 from ipaddress import ip_address
 
-from multicast_harness._internal.assumptions import AssumptionTopic
 from multicast_harness._internal.ingest.configs.base.line_coverage import Clause, LineCoverage, LineStatus
 from multicast_harness._internal.ingest.configs.base.line_rules import (
     AUTHENTICATION_SERVERS,
@@ -63,6 +62,14 @@ _DEPENDENCIES = (
 )
 """A statement, whether it is turned on or off, and the statements that stop working as a result."""
 _SEVERITY = list(Impact)
+_APPLIES_POLICY = re.compile(r"service-policy (?:\S+ )*(\S+)$")
+_ONLY_MARKS = re.compile(
+    r"(?:policy-map|class|set|trust|bandwidth|queue-(?:buffers|limit)|random-detect|dbl)(?: |$)"
+    r"|priority(?: level \d+)?$|police .* exceed-action policed-dscp-transmit$"
+)
+"""Matches the statements of a policy that mark or queue packets. They drop none on an uncongested link."""
+REFERENCED_OBJECT = "the rules of access lists and policies are not modelled"
+"""The note on a line that matters only because another unmodelled line refers to its list or policy."""
 
 
 def classify(ledger: LineCoverage) -> None:
@@ -95,6 +102,7 @@ def classify(ledger: LineCoverage) -> None:
         if is_server and ledger.impact(line) is Impact.NONE:
             ledger.assess(line, Impact.ON_CHANGE, PORT_AUTHENTICATION.reason)
     if definitions:
+        _exempt_marking_policies(ledger, definitions)
         _follow_references(ledger, definitions)
 
 
@@ -183,6 +191,22 @@ def login_filter(clause: Clause) -> str | None:
     return match[1].lower() if match and not is_negated(clause) else None
 
 
+def _exempt_marking_policies(ledger: LineCoverage, definitions: Mapping[str, Sequence[Line]]) -> None:
+    """Reclassify each statement that applies a policy which neither limits nor drops any traffic."""
+    for line in ledger.lines:
+        clauses = ledger.clauses(line)
+        applied = _APPLIES_POLICY.match(clauses[0].text) if len(clauses) == 1 else None
+        if applied is None or ledger.impact(line) is not Impact.UNMODELLED:
+            continue
+        statements: list[Clause] = []
+        for member in definitions.get(applied[1].lower(), ()):
+            statements += ledger.clauses(member)
+        # A class map may have the same name as the policy.
+        policy = [clause for clause in statements if str(clause).startswith("policy-map")]
+        if policy and all(_ONLY_MARKS.match(clause.text) for clause in policy):
+            ledger.assess(line, Impact.ON_CHANGE, "quality of service is not modelled")
+
+
 def _follow_references(ledger: LineCoverage, definitions: Mapping[str, Sequence[Line]]) -> None:
     """Make each named configuration object inherit the impact and affected interfaces of the statements that
     refer to it.
@@ -208,8 +232,8 @@ def _follow_references(ledger: LineCoverage, definitions: Mapping[str, Sequence[
             users[name].add((impact, subjects))
             for member in definitions[name]:
                 if _SEVERITY.index(impact) > _SEVERITY.index(ledger.impact(member)):
-                    ledger.assess(member, impact, "the rules of access lists and policies are not modelled")
-                    ledger.set_topic(member, AssumptionTopic.MULTICAST_CONTROL)
+                    ledger.assess(member, impact, REFERENCED_OBJECT)
+                    ledger.inherit_topic(member, line)
                 if not subjects:
                     device_wide.add(member.number)
                     ledger.mark_device_wide(member)

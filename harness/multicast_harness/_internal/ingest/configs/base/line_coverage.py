@@ -15,7 +15,7 @@ from multicast_harness._internal.assumptions import AssumptionTopic
 from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.ingest.outputs.base.text import Line
 
-MULTICAST_CONTROL_SYNTAX = re.compile(r"igmp|access.(?:list|group)|filtering|blocking", re.IGNORECASE)
+_MULTICAST_CONTROL_SYNTAX = re.compile(r"igmp|access.(?:list|group)|filtering|blocking", re.IGNORECASE)
 """Matches the configuration keywords of IGMP settings and traffic filters."""
 SECOND_CONFIGURATION = "a second configuration starts here; put it in a separate file"
 """The message shown where parsing stops because a second configuration starts in the same file.
@@ -50,7 +50,7 @@ def topic_of_keyword(keyword: str) -> AssumptionTopic | None:
 
     Return None unless the keyword concerns IGMP or traffic filters.
     """
-    return AssumptionTopic.MULTICAST_CONTROL if MULTICAST_CONTROL_SYNTAX.search(keyword) else None
+    return AssumptionTopic.MULTICAST_CONTROL if _MULTICAST_CONTROL_SYNTAX.search(keyword) else None
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,7 +81,7 @@ class LineCoverage:
     _stored: dict[tuple[int, Clause], bool] = field(default_factory=dict)
     _impacts: dict[int, Impact] = field(default_factory=dict)
     _quote_limits: dict[int, int] = field(default_factory=dict)
-    _topics: dict[int, AssumptionTopic] = field(default_factory=dict)
+    _topics: dict[int, AssumptionTopic | None] = field(default_factory=dict)
 
     def mark_used(self, line: Line, note: str = "") -> None:
         """Mark a configuration line as used by the parser.
@@ -200,8 +200,17 @@ class LineCoverage:
             self._topics[line.number] = topic
 
     def topic(self, line: Line) -> AssumptionTopic | None:
-        """Return the assumption topic recorded for a configuration line, or None if no topic was recorded."""
-        return self._topics.get(line.number)
+        """Return the assumption topic of a configuration line, or None if it has none.
+
+        Unless a topic was recorded, the keywords of the line decide.
+        """
+        if line.number in self._topics:
+            return self._topics[line.number]
+        return topic_of_keyword(line.text)
+
+    def inherit_topic(self, line: Line, referrer: Line) -> None:
+        """Give a line of a named object the topic of the line that uses the object, even if that has none."""
+        self._topics[line.number] = self.topic(referrer)
 
     def limit_quote(self, line: Line, words: int) -> None:
         """Record that a line may contain a secret of unknown form after its first few words."""

@@ -56,6 +56,16 @@ class Effect(Enum):
     """The statement turns the spanning tree on. Removing it allows a loop."""
 
 
+class Selector(Enum):
+    """The properties by which a statement that the model lacks may select the traffic that it drops."""
+
+    ANY = auto()
+    SENDER = auto()
+    """Only the port, the VLAN and the addresses of the connected host count."""
+    MULTICAST = auto()
+    """The statement cannot drop unicast traffic on a path that the model traces."""
+
+
 @dataclass(frozen=True, eq=False)
 class Rule:
     """A group of related configuration statements and their possible effect on traffic.
@@ -69,6 +79,7 @@ class Rule:
     reason: str
     patterns: tuple[str, ...]
     topic: AssumptionTopic | None = None
+    selector: Selector = Selector.ANY
 
     @cached_property
     def pattern(self) -> re.Pattern[str]:

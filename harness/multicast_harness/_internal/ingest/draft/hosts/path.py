@@ -9,9 +9,8 @@ from functools import cached_property
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.linux.decisions import UNKNOWN_ZONE
-from multicast_harness._internal.ingest.configs.linux.ifupdown import INCLUDES_STOCK_FOLDER
 from multicast_harness._internal.ingest.configs.linux.links import PEER_PORT
+from multicast_harness._internal.ingest.draft.hosts.unparsed_lines import quote_host_line, unparsed_lines
 from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink
 from multicast_harness._internal.ingest.draft.redaction import redacted_lines
 from multicast_harness._internal.ingest.outputs.base.text import Line
@@ -19,8 +18,6 @@ from multicast_harness._internal.site.devices import Bridge
 from multicast_harness._internal.site.hosts import HostInterface
 
 _DECLARATION = r"^\s*(?:iface |Name ?=|DEVICE=|(?:connection\.)?interface-name|Bridge |Port )"
-_SUBJECTS = {INCLUDES_STOCK_FOLDER: "stock-include", UNKNOWN_ZONE: "zone"}
-_MAX_QUOTED = 160
 _MAX_SEARCHED = 1000
 
 
@@ -94,19 +91,10 @@ class HostPath:
 
         Lines are skipped if they apply only to interfaces that carry no cluster traffic.
         """
-        previous = ""
-        for line, fate, note in self._ledger:
+        for line, assumption in unparsed_lines(self._ledger):
             subjects = self._ledger.subjects(line)
-            if fate is not LineStatus.NOT_UNDERSTOOD or (subjects and not any(map(self.includes, subjects))):
-                previous = previous if fate is LineStatus.WITHOUT_INFLUENCE else ""
-                continue
-            if self._ledger.quote_limit(line) != 0:
-                found = self._at(line, AssumptionCode.LINE_NOT_PARSED, note or "this line was not understood")
-                yield found.with_parameters(subject=_SUBJECTS[note]) if note in _SUBJECTS else found
-            elif note != previous:  # Pasted text can be long and can contain anything, so it is not quoted.
-                source = self._ledger.source
-                yield AssumptionCode.LINE_NOT_PARSED.assumption(file=source, line=line.number, reason=note)
-            previous = note
+            if not subjects or any(map(self.includes, subjects)):
+                yield assumption
 
     def lines(self, interface: str, pattern: str) -> list[Line]:
         """Return the parsed configuration lines of an interface that match a regular expression."""
@@ -139,13 +127,9 @@ class HostPath:
         return [self._at(line, code, reason) for line in lines] or [self.assume(code, reason, interface)]
 
     def _at(self, line: Line, code: AssumptionCode, reason: str) -> Assumption:
-        words = self._redacted[line.number].split()
-        limit = self._ledger.quote_limit(line)
-        if limit is not None and len(words) > limit:
-            words[limit:] = ["..."]
-        text = " ".join(words)
-        text = text if len(text) <= _MAX_QUOTED else f"{text[:_MAX_QUOTED]}..."
-        return code.assumption(file=self._ledger.source, line=line.number, reason=reason, text=text)
+        text = quote_host_line(self._ledger, line, self._redacted)
+        assumption = code.assumption(file=self._ledger.source, line=line.number, reason=reason, text=text)
+        return assumption.with_topic(self._ledger.topic(line))
 
     @cached_property
     def _redacted(self) -> dict[int, str]:

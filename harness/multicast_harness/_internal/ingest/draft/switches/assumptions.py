@@ -16,6 +16,7 @@ from multicast_harness._internal.ingest.configs.base.line_coverage import (
     LineCoverage,
     LineStatus,
 )
+from multicast_harness._internal.ingest.configs.base.line_scope import line_scope
 from multicast_harness._internal.ingest.configs.base.ports import parse_port_list
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.configs.unmodelled import PER_PORT
@@ -272,7 +273,8 @@ def _ignored_lines(
     reported: set[tuple[str, str]] = set()
     for line, note in sorted(ignored, key=lambda item: _rank(ledger, item[0])):
         subjects, clauses = ledger.subjects(line), ledger.clauses(line)
-        if subjects and related.isdisjoint(subjects):
+        scope = line_scope(configuration.device, ledger, line).subjects
+        if scope and related.isdisjoint(scope):
             continue
         if not subjects and clauses:
             if note and clauses[0].context and (clauses[0].context[0], note) in reported:
@@ -295,31 +297,39 @@ def _ignored_lines(
 def _failover_settings(site: DraftProgress, switch: str) -> Iterator[Assumption]:
     """Yield an assumption for each ignored setting that changes the course of a failure or a recovery."""
     configuration = site.switches[switch]
-    ledger, device = configuration.ledger, configuration.device
+    device = configuration.device
     vlan = site.vlan or DEFAULT_VLAN
     related = {vlan_subject(vlan), *_peers(site, switch)}
     if site.has_guesses:
         related |= {name for name, port in interfaces(device).items() if _may_carry(port, vlan)}
     for name in related & device.lags.keys():
         related.update(device.lags[name].members)
+    ledger = configuration.ledger
+    for line, assumption in failover_lines(configuration, switch):
+        subjects = ledger.subjects(line)
+        if not subjects or not related.isdisjoint(subjects):
+            yield assumption
+
+
+def failover_lines(configuration: Configuration, switch: str) -> Iterator[tuple[Line, Assumption]]:
+    """Yield each ignored line of a switch that takes effect during a failure, with its assumption."""
+    ledger = configuration.ledger
     reasons: dict[Line, str] = {}
     for line in ledger.lines:
-        subjects = ledger.subjects(line)
-        if subjects and related.isdisjoint(subjects):
-            continue
         for clause in ledger.unstored(line):
             rule = rule_for(clause)
             if rule is not None and rule.topic is AssumptionTopic.FAILOVER and not is_negated(clause):
                 reasons[line] = rule.reason
     redacted = redacted_lines(ledger) if reasons else {}
     for line, reason in reasons.items():
-        yield AssumptionCode.SWITCH_SETTING.assumption(
+        assumption = AssumptionCode.SWITCH_SETTING.assumption(
             file=ledger.source,
             line=line.number,
             text=quote(redacted[line.number]),
             reason=reason,
             failover=switch,
         )
+        yield line, assumption
 
 
 def _opens_mlag_domain(configuration: Configuration, line: Line) -> bool:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from multicast_harness._internal.assumptions import AssumptionTopic
-from multicast_harness._internal.ingest.configs.base.line_rules import Effect, Impact, Rule
+from multicast_harness._internal.ingest.configs.base.line_rules import Effect, Impact, Rule, Selector
 
 JUNOS_PORT = r"interfaces (?:interface-range )?\S+"
 JUNOS_UNIT = rf"{JUNOS_PORT} unit \S+"
@@ -41,6 +41,12 @@ def failover(effect: Effect, feature: str, *patterns: str) -> Rule:
     return Rule(Impact.ON_CHANGE, effect, reason, patterns, AssumptionTopic.FAILOVER)
 
 
-def unmodelled(effect: Effect, feature: str, *patterns: str, topic: AssumptionTopic | None = None) -> Rule:
+def unmodelled(
+    effect: Effect,
+    feature: str,
+    *patterns: str,
+    topic: AssumptionTopic | None = None,
+    selector: Selector = Selector.ANY,
+) -> Rule:
     """Return a rule for statements that may drop traffic on a working network."""
-    return Rule(Impact.UNMODELLED, effect, f"{feature} is not modelled", patterns, topic)
+    return Rule(Impact.UNMODELLED, effect, f"{feature} is not modelled", patterns, topic, selector)

@@ -19,6 +19,9 @@ _OVER_1 = r"(?:[2-9]|[1-9]\d+)"
 _OVER_2 = r"(?:[3-9]|[1-9]\d)"
 _ROUTEROS_DELAY = rf"(?:{_OVER_500}(?:ms)?|[1-9]\d*[sm](?:\d\w*)?)"
 
+AGGRESSIVE_UDLD = failover(Effect.INTERRUPTS, "aggressive UDLD", r"udld (?:port )?aggressive")
+"""In this mode, a switch disables a silent port, and possibly one whose neighbour runs no UDLD."""
+
 FAILURE_SETTINGS = (
     failover(
         Effect.INTERRUPTS,
@@ -47,8 +50,7 @@ FAILURE_SETTINGS = (
         rf"(?:(?:lacp|port-channel) min-links |{JUNOS_OPTIONS} minimum-links ){_OVER_1}",
         rf"/interface bonding min-links={_OVER_1}",
     ),
-    # In aggressive mode, a switch disables a silent port, and possibly one whose neighbour runs no UDLD.
-    failover(Effect.INTERRUPTS, "aggressive UDLD", r"udld (?:port )?aggressive"),
+    AGGRESSIVE_UDLD,
     failover(
         Effect.INTERRUPTS,  # a restarted peer may attract traffic before it can forward that traffic
         "an MLAG reload delay of less than 30 s",

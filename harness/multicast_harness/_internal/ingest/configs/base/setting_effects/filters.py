@@ -1,7 +1,7 @@
 """Features that drop traffic."""
 
 from multicast_harness._internal.assumptions import AssumptionTopic
-from multicast_harness._internal.ingest.configs.base.line_rules import Effect
+from multicast_harness._internal.ingest.configs.base.line_rules import Effect, Selector
 from multicast_harness._internal.ingest.configs.base.setting_effects.common import (
     JUNOS_ANY,
     JUNOS_PORT,
@@ -21,6 +21,7 @@ SOURCE_VALIDATION = unmodelled(
     "source address validation",
     r"ip (?:arp inspection vlan|verify source|source check)|arp[- ](?:protect|detection|inspection)",
     rf"ip source-lockdown|{JUNOS_ANY}(?:arp-inspection|ip-source-guard)",
+    selector=Selector.SENDER,
 )
 """These features accept only the addresses that DHCP snooping has learned."""
 PORT_AUTHENTICATION = unmodelled(
@@ -29,6 +30,14 @@ PORT_AUTHENTICATION = unmodelled(
     r"aaa (?:authentication )?port-access|dot1x (?:port-control|pae|enable|port-method)|dot1x$",
     r"authentication (?:port-control|order|host-mode)|access-session (?:port-control|closed)|mab",
     r"mac-authentication|protocols dot1x|port-access(?! port-security)|/interface dot1x",
+    selector=Selector.SENDER,
+)
+ACCESS_MAP = unmodelled(Effect.INTERRUPTS, "traffic filtering", r"vlan access-map", topic=_CONTROL)
+"""The definition of a map, which has no effect until ``vlan filter`` applies it."""
+MLAG = unmodelled(
+    Effect.INTERRUPTS,
+    "multi-chassis link aggregation",
+    r"vpc|mlag|vsx|vlt|vlt-domain|m-lag|dfs-group|multi-chassis",
 )
 
 FILTERS = (
@@ -38,6 +47,7 @@ FILTERS = (
         "port security",
         r"(?:switchport |port-access )?port[- ]security|mac-limit|mac-address max-mac-count|mac-learning",
         rf"{JUNOS_ANY}(?:secure-access-port|interface-mac-limit|mac-limit|no-mac-learning)",
+        selector=Selector.SENDER,
     ),
     unmodelled(
         Effect.INTERRUPTS,
@@ -51,6 +61,7 @@ FILTERS = (
         "port mirroring",
         r"monitor session|switchport monitor|port monitor|mirror(?:-port|ing-group)?|observe-port",
         r"remote-span|\S+-options analyzer",
+        selector=Selector.SENDER,
     ),
     irrelevant("filters only the management port", r"apply access-list \S+ \S+ control-plane vrf mgmt"),
     setting(
@@ -69,13 +80,14 @@ FILTERS = (
         topic=_CONTROL,
     ),
     unmodelled(Effect.ENABLES, "traffic filtering", rf"{_ACL_ENTRY}permit", topic=_CONTROL),
-    unmodelled(Effect.INTERRUPTS, "traffic filtering", r"vlan access-map", topic=_CONTROL),
+    ACCESS_MAP,
     unmodelled(
         Effect.RESTRICTS,
         "IGMP filtering",
         r"ip igmp (?:snooping )?(?:filter|access-group|max-groups?|limit|report-policy)",
         r"igmp-snooping (?:group-policy|group-limit|source-deny|router-port-deny)",
         topic=_CONTROL,
+        selector=Selector.MULTICAST,
     ),
     setting(
         Effect.RESTRICTS,
@@ -89,6 +101,12 @@ FILTERS = (
         r"storm-control (?:broadcast|unicast|unknown-unicast|action)(?!.*multicast)",
         r"(?:broadcast|unicast)-suppression|(?:broadcast|unknown-unicast) limit",
         r"rate-limit (?:bcast|broadcast|unknown-unicast|icmp)",
+    ),
+    unmodelled(
+        Effect.RESTRICTS,
+        "multicast storm control",
+        r"storm-control multicast",
+        selector=Selector.MULTICAST,
     ),
     unmodelled(
         Effect.RESTRICTS,
@@ -115,6 +133,7 @@ FILTERS = (
         r"interface nve ?\d+ member vni",
         r"vn-segment|evpn vni|vlans \S+ vxlan|protocols evpn (?:extended-vni-list|vni-options)",
         topic=AssumptionTopic.VXLAN,
+        selector=Selector.MULTICAST,
     ),
     unmodelled(
         Effect.INTERRUPTS,
@@ -122,10 +141,7 @@ FILTERS = (
         rf"{VTEP}|vxlan|evpn|overlay-gateway|{JUNOS_ANY}(?:vxlan|evpn)",
         r"switch-options (?:vtep-source-interface|route-distinguisher|vrf-\S+)",
         topic=AssumptionTopic.VXLAN,
+        selector=Selector.MULTICAST,
     ),
-    unmodelled(
-        Effect.INTERRUPTS,
-        "multi-chassis link aggregation",
-        r"vpc|mlag|vsx|vlt|vlt-domain|m-lag|dfs-group|multi-chassis",
-    ),
+    MLAG,
 )

@@ -1,0 +1,76 @@
+"""Determine the ports, VLANs and kinds of traffic to which an unmodelled line of a switch can apply."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+
+from multicast_harness._internal.ingest.configs.base.classify import rule_for
+from multicast_harness._internal.ingest.configs.base.line_coverage import Clause, LineCoverage
+from multicast_harness._internal.ingest.configs.base.line_rules import Rule
+from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.site.devices import Device, vlan_subject
+from multicast_harness._internal.site.names import find_port
+from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
+
+_VLAN_INTERFACE = re.compile(r"interface (?:vlan|ve)|interfaces (?:irb|vlan) unit", re.IGNORECASE)
+_VLAN_LIST = re.compile(r"\bvlan(?:-list)? (\d[\d,-]*)$")
+_PORT_LIST = re.compile(r",| (?:-|to) |\d-\d")
+_ARP_INSPECTION = re.compile(r"ip arp inspection vlan |arp[- ](?:protect|inspection) vlan ")
+_TRUSTED_PORT = re.compile(r"(?:ip )?arp[- ](?:inspection|protect) trust$")
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class LineScope:
+    """The ports and VLANs of a line, as ``LineCoverage.subjects`` names them.
+
+    A line without ``subjects`` may apply to the whole switch. ``trusted_ports`` are exempt from the line.
+    ``is_routed_only`` is true if the line configures the IP interface of a VLAN, which bridged frames bypass.
+    """
+
+    subjects: frozenset[str] = frozenset()
+    trusted_ports: frozenset[str] = frozenset()
+    is_routed_only: bool = False
+    rule: Rule | None = None
+
+
+def line_scope(device: Device, ledger: LineCoverage, line: Line) -> LineScope:
+    """Return the scope of a line. An unknown statement can be confined only by the block that contains it."""
+    subjects = frozenset(ledger.subjects(line))
+    clauses = ledger.clauses(line)
+    if len(clauses) != 1:
+        return LineScope(subjects=subjects)
+    clause = clauses[0]
+    rule = rule_for(clause)
+    if not subjects and rule is not None:
+        subjects = _named_subjects(device, clause)
+    return LineScope(
+        subjects=subjects,
+        trusted_ports=_trusted_ports(ledger) if _ARP_INSPECTION.match(clause.text) else frozenset(),
+        is_routed_only=_VLAN_INTERFACE.match(str(clause)) is not None,
+        rule=rule,
+    )
+
+
+def _named_subjects(device: Device, clause: Clause) -> frozenset[str]:
+    """Return the VLANs or the single ports that a global statement names."""
+    if match := _VLAN_LIST.search(clause.text):
+        return frozenset(map(vlan_subject, listed_vlans(match[1]) or ()))
+    if _PORT_LIST.search(clause.text):
+        return frozenset()  # A range covers ports that it does not name.
+    names = set()
+    for word in clause.text.split():
+        # A plain number may be that of a session or a limit. Junos names a port by its logical unit 0.
+        port = None if word.isdecimal() else find_port(device, word.removesuffix(".0"))
+        if port is not None:
+            names.add(port.name)
+    return frozenset(names)
+
+
+def _trusted_ports(ledger: LineCoverage) -> frozenset[str]:
+    """Return the ports and LAGs whose ARP packets a switch does not inspect."""
+    names: set[str] = set()
+    for line in ledger.lines:
+        if any(_TRUSTED_PORT.match(clause.text) for clause in ledger.clauses(line)):
+            names.update(ledger.subjects(line))
+    return frozenset(names)

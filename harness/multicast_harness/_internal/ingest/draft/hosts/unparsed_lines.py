@@ -1,0 +1,51 @@
+"""Report the lines of a host's configuration that were not understood."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage, LineStatus
+from multicast_harness._internal.ingest.configs.linux.decisions import UNKNOWN_ZONE
+from multicast_harness._internal.ingest.configs.linux.ifupdown import INCLUDES_STOCK_FOLDER
+from multicast_harness._internal.ingest.draft.redaction import redacted_lines
+from multicast_harness._internal.ingest.outputs.base.text import Line
+
+_SUBJECTS = {INCLUDES_STOCK_FOLDER: "stock-include", UNKNOWN_ZONE: "zone"}
+_MAX_QUOTED = 160
+
+
+def unparsed_lines(ledger: LineCoverage) -> Iterator[tuple[Line, Assumption]]:
+    """Yield each line that was not understood, with its assumption. Pasted text counts as one line."""
+    redacted: dict[int, str] = {}
+    previous_note = ""
+    for line, status, note in ledger:
+        if status is not LineStatus.NOT_UNDERSTOOD:
+            if status is LineStatus.USED:
+                previous_note = ""
+            continue
+        code = AssumptionCode.LINE_NOT_PARSED
+        if ledger.quote_limit(line) != 0:
+            redacted = redacted or redacted_lines(ledger)
+            assumption = code.assumption(
+                file=ledger.source,
+                line=line.number,
+                text=quote_host_line(ledger, line, redacted),
+                reason=note or "this line was not understood",
+            ).with_topic(ledger.topic(line))
+            if note in _SUBJECTS:
+                assumption = assumption.with_parameters(subject=_SUBJECTS[note])
+            yield line, assumption
+        elif note != previous_note:  # Pasted text can be long and can contain anything, so it is not quoted.
+            yield line, code.assumption(file=ledger.source, line=line.number, reason=note)
+        previous_note = note
+
+
+def quote_host_line(ledger: LineCoverage, line: Line, redacted: Mapping[int, str]) -> str:
+    """Return the part of a line that may be quoted. ``redacted`` holds the lines without their secrets."""
+    words = redacted[line.number].split()
+    limit = ledger.quote_limit(line)
+    if limit is not None and len(words) > limit:
+        words[limit:] = ["..."]
+    text = " ".join(words)
+    return text if len(text) <= _MAX_QUOTED else f"{text[:_MAX_QUOTED]}..."

@@ -1,0 +1,207 @@
+"""Find the unchanged, ignored lines on which the result of a change depends.
+
+Such a line matters if a need's traffic crosses it in a new way, or if it takes effect while a link is lost.
+The running site shows that any other line is harmless.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+from functools import cached_property
+
+from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
+from multicast_harness._internal.ingest.configs.base.line_rules import Selector
+from multicast_harness._internal.ingest.draft.site_network.switches import Switch
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.site.devices import vlan_subject
+from multicast_harness._internal.site.port_index import member_vlans
+from multicast_harness._internal.workflows.change_check.line_diff import Unverified
+from multicast_harness._internal.workflows.needs.crossings import (
+    Aspect,
+    NewCrossing,
+    ProvenPaths,
+    traced_routes,
+)
+from multicast_harness._internal.workflows.needs.hops import HostHop, PortHop
+from multicast_harness._internal.workflows.needs.ignored_lines import IgnoredLine, IgnoredLines
+from multicast_harness._internal.workflows.needs.state import SiteState
+from multicast_harness._internal.workflows.needs.switching import VlanSegment
+
+_ASPECTS = {
+    Selector.ANY: frozenset(Aspect),
+    Selector.SENDER: frozenset({Aspect.PORT, Aspect.VLAN, Aspect.SENDER}),
+    Selector.MULTICAST: frozenset({Aspect.GROUP}),
+}
+"""The differences in the traffic to which each kind of line can react."""
+
+
+class LineDependencies:
+    """Relates the ignored lines of a site to the states that a change leads through.
+
+    ``versions`` begins with the state of OLD. ``sites`` holds the files from which the versions were read.
+    """
+
+    def __init__(self, versions: Sequence[SiteState], sites: Sequence[Site]) -> None:
+        self._old, self._sites = versions[0], sites
+        self._lines = IgnoredLines(versions)
+
+    def doubts(self, states: Iterable[SiteState]) -> list[Unverified]:
+        """Return a finding for each line on which any of some states depends."""
+        findings: dict[tuple[object, ...], Unverified] = {}
+        for state in states:
+            for device, line, cause in self._dependencies(state):
+                entry = self._located(line.assumption)
+                # Each version of a device has its own copy of an unchanged line.
+                key = device, entry.text, entry.reason, line.scope.subjects
+                reason = f"{entry.reason}, and {cause}"
+                finding = Unverified(
+                    file=entry.file, line=entry.line, text=entry.text, reason=reason, needs_input=True
+                )
+                findings.setdefault(key, finding)
+            for segment, finding in self._untested_vlans(state):
+                findings.setdefault(segment, finding)
+        return list(findings.values())
+
+    def crossed_lines(self, state: SiteState) -> list[Assumption]:
+        """Return the assumptions about all ignored lines that the traffic of a state crosses."""
+        if not self._lines:
+            return []
+        assumptions: dict[Assumption, None] = {}
+        for hop in _hops(state):
+            for _, line in self._lines_at(state, hop):
+                if not line.is_failover:
+                    assumptions[self._located(line.assumption)] = None
+        return list(assumptions)
+
+    @cached_property
+    def _proven(self) -> ProvenPaths:
+        return ProvenPaths(self._old)
+
+    def _dependencies(self, state: SiteState) -> Iterator[tuple[str, IgnoredLine, str]]:
+        """Yield the device, the line and a clause with the cause for each dependency of a state."""
+        if not self._lines:
+            return
+        crossings = self._proven.new_crossings(state)
+        for crossing in (*crossings.cards, *crossings.ports):
+            for device, line in self._lines_at(state, crossing.hop):
+                if _can_react(line, crossing):
+                    yield device, line, crossing.describe()
+        if lost := _lost_port(self._old, state):
+            for hop in _hops(state):
+                for device, line in self._lines_at(state, hop):
+                    if line.is_failover:
+                        yield device, line, f"{lost} loses its link"
+
+    def _untested_vlans(self, state: SiteState) -> Iterator[tuple[VlanSegment, Unverified]]:
+        """Yield each VLAN that a switch must carry for the first time, although its file does not create it.
+
+        The switch may store its VLANs outside the file, as it does with VTP.
+        """
+        undeclared = _undeclared_vlans(state)
+        if not undeclared:
+            return
+        for hop in _hops(state):
+            if isinstance(hop, HostHop):
+                continue
+            for name in sorted(hop.switches):
+                segment = VlanSegment(name, hop.vlan)
+                if segment in undeclared and not self._proven.has_carried(*segment):
+                    reason = (
+                        f"the cluster begins to use VLAN {hop.vlan} on {name}, but the file does not create "
+                        f'it; if {name} has this VLAN, add "vlan {hop.vlan}" to its files'
+                    )
+                    file = state.switches[name].configuration.ledger.source
+                    yield segment, Unverified(file=file, reason=reason, needs_input=True)
+
+    def _lines_at(self, state: SiteState, hop: HostHop | PortHop) -> Iterator[tuple[str, IgnoredLine]]:
+        """Yield each line that applies to a hop, with the name of its device."""
+        if isinstance(hop, HostHop):
+            host = state.hosts[hop.card.host]
+            for line in self._lines.of_configuration(host.configuration):
+                subjects = line.scope.subjects
+                if not subjects or not subjects.isdisjoint((*hop.layers, hop.card.name)):
+                    yield host.name, line
+            return
+
+        for name, switch in state.switches.items():
+            ports = _ports_on(switch, hop)
+            # Any switch may be the router of the VLAN.
+            if ports is None and not hop.is_routed:
+                continue
+            for line in self._lines.of_switch(switch, [vlan_subject(hop.vlan), *(ports or ())]):
+                if line.scope.is_routed_only:
+                    applies = hop.is_routed or line.selector is Selector.MULTICAST
+                else:
+                    applies = ports is not None and line.scope.trusted_ports.isdisjoint(ports)
+                if applies:
+                    yield name, line
+
+    @cached_property
+    def _joined_files(self) -> dict[str, NetworkFiles]:
+        """The configurations that were parsed from several files of a host, by their names."""
+        joined = {}
+        for site in self._sites:
+            for file in site.files:
+                if isinstance(file.member, NetworkFiles):
+                    joined[str(file.path)] = file.member
+        return joined
+
+    def _located(self, assumption: Assumption) -> Assumption:
+        """Cite the user's own file instead of the joined files of a host."""
+        joined = self._joined_files.get(assumption.file)
+        if joined is None or not assumption.line:
+            return assumption
+        file, line = joined.locate(assumption.line)
+        return replace(assumption, file=file, line=line)
+
+
+def _can_react(line: IgnoredLine, crossing: NewCrossing[HostHop] | NewCrossing[PortHop]) -> bool:
+    return not line.is_failover and not _ASPECTS[line.selector].isdisjoint(crossing.aspects)
+
+
+def _undeclared_vlans(state: SiteState) -> set[VlanSegment]:
+    """Return the VLANs whose existence on a switch its file leaves open. An access port creates its VLAN."""
+    segments = set()
+    for name, switch in state.switches.items():
+        access_vlans = {port.vlan for port in switch.ports.values() if port.mode == "access"}
+        for vlan in state.setting.vlans - access_vlans:
+            if switch.device.has_vlan(vlan) is None:
+                segments.add(VlanSegment(name, vlan))
+    return segments
+
+
+def _hops(state: SiteState) -> list[HostHop | PortHop]:
+    """Return the distinct hops of all needs."""
+    hops: dict[HostHop | PortHop, None] = {}
+    for _, _, route in traced_routes(state):
+        hops.update(dict.fromkeys(route.hops))
+    return list(hops)
+
+
+def _ports_on(switch: Switch, hop: PortHop) -> list[str] | None:
+    """Return the ports and LAGs of a hop on one switch, or None if the hop is on other switches."""
+    port = hop.port
+    if not port.members:
+        if port.switch != switch.name:
+            return None
+        # An unknown port may be any port of its VLAN.
+        return [name for name in switch.ports if hop.vlan in member_vlans(switch.group(name))]
+    names = []
+    for owner, member in port.members:
+        if owner == switch.name:
+            names += [member, switch.group(member).name]
+    return names or None
+
+
+def _lost_port(old: SiteState, state: SiteState) -> str:
+    """Return the title of a port that has fewer links than in OLD, although its host has power."""
+    linked: set[tuple[str, str]] = set()
+    for port in state.switching.ports.values():
+        linked.update(port.members)
+    for port in old.switching.ports.values():
+        is_host_off = any(card.host in state.off for card in port.cards)
+        if not is_host_off and not linked.issuperset(port.members):
+            return port.title
+    return ""

@@ -1,0 +1,125 @@
+"""List the lines of a site's switches and hosts that the needs and the labs ignore, with their scopes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.ingest.configs.base.classify import REFERENCED_OBJECT
+from multicast_harness._internal.ingest.configs.base.line_rules import Selector
+from multicast_harness._internal.ingest.configs.base.line_scope import LineScope, line_scope
+from multicast_harness._internal.ingest.configs.base.setting_effects.failures import AGGRESSIVE_UDLD
+from multicast_harness._internal.ingest.configs.base.setting_effects.filters import ACCESS_MAP, MLAG
+from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.draft.hosts.unparsed_lines import unparsed_lines
+from multicast_harness._internal.ingest.draft.site_network.assumptions import ignored_settings
+from multicast_harness._internal.ingest.draft.site_network.builder import build_network
+from multicast_harness._internal.ingest.draft.site_network.switches import Switch
+from multicast_harness._internal.ingest.draft.switches.assumptions import failover_lines
+from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.workflows.needs.state import SiteState
+
+_SELECTORS = {
+    AssumptionCode.SWITCH_SETTING: Selector.ANY,
+    AssumptionCode.SWITCH_PORT: Selector.ANY,
+    AssumptionCode.LINE_NOT_PARSED: Selector.ANY,
+    AssumptionCode.MULTICAST_SETTING: Selector.MULTICAST,
+    AssumptionCode.MULTICAST_LINE_NOT_PARSED: Selector.MULTICAST,
+}
+"""The codes of ignored switch lines, and the selector of each unless its rule has a narrower one."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class IgnoredLine:
+    """An ignored line of a device. ``is_failover`` is true if it takes effect only when a link is lost."""
+
+    assumption: Assumption
+    scope: LineScope
+    selector: Selector = Selector.ANY
+    is_failover: bool = False
+
+
+class IgnoredLines:
+    """The ignored lines in all ``versions`` of a site, from which the states of a rollout are combined."""
+
+    def __init__(self, versions: Sequence[SiteState]) -> None:
+        self._by_file: dict[int, list[IgnoredLine]] = {}
+        """The lines of each configuration, by its identity."""
+        self._versions = versions  # They keep the configurations alive, so that the identities stay valid.
+        for state in versions:
+            self._add_switches(state)
+            for name, host in state.hosts.items():
+                if host.configuration is not None:
+                    has_zones = _has_firewalld_files(state, name)
+                    lines = _host_lines(host.configuration, has_zones=has_zones)
+                    self._by_file.setdefault(id(host.configuration), list(lines))
+
+    def __bool__(self) -> bool:
+        return any(self._by_file.values())
+
+    def _add_switches(self, state: SiteState) -> None:
+        layout = state.layout()
+        by_source: dict[str, dict[Assumption, None]] = {}
+        for assumption in ignored_settings(layout, build_network(layout), sorted(layout.vlans)):
+            by_source.setdefault(assumption.file, {})[assumption] = None
+        for name, switch in state.switches.items():
+            configuration = switch.configuration
+            assumptions = list(by_source.get(configuration.ledger.source, ()))
+            lines = self._by_file.setdefault(id(configuration), [])
+            for line in _switch_lines(switch, assumptions, is_paired=name in layout.mlag_peers):
+                if line not in lines:
+                    lines.append(line)
+
+    def of_configuration(self, configuration: Configuration | None) -> list[IgnoredLine]:
+        """Return the ignored lines of one version of a device. A stand-in has no configuration."""
+        return self._by_file.get(id(configuration), [])
+
+    def of_switch(self, switch: Switch, subjects: Sequence[str]) -> Iterator[IgnoredLine]:
+        """Yield the lines that apply to the whole switch, or to any of some ports and VLANs."""
+        for line in self.of_configuration(switch.configuration):
+            if not line.scope.subjects:
+                yield line
+        for subject in subjects:
+            for line in self.of_configuration(switch.source(subject)):
+                if subject in line.scope.subjects:
+                    yield line
+
+
+def _switch_lines(
+    switch: Switch, assumptions: Sequence[Assumption], *, is_paired: bool
+) -> Iterator[IgnoredLine]:
+    """Yield the ignored lines of a switch. ``is_paired`` is true if its MLAG peer is in the input."""
+    configuration = switch.configuration
+    device, ledger = configuration.device, configuration.ledger
+    for assumption in assumptions:
+        if assumption.code not in _SELECTORS:
+            continue
+        scope = line_scope(device, ledger, Line(number=assumption.line, text=""))
+        if assumption.reason == REFERENCED_OBJECT or scope.rule is ACCESS_MAP:
+            continue  # The line that applies a list, a map or a policy stands for its definition.
+        if scope.rule is MLAG and is_paired:
+            continue  # The model has the pair, and the other settings of its domain drop no traffic.
+        selector = _SELECTORS[assumption.code]
+        if scope.rule is not None and scope.rule.selector is not Selector.ANY:
+            selector = scope.rule.selector
+        yield IgnoredLine(assumption=assumption, scope=scope, selector=selector)
+    for line, assumption in failover_lines(configuration, switch.name):
+        scope = line_scope(device, ledger, line)
+        if scope.rule is not AGGRESSIVE_UDLD:  # A step takes links down, but never leaves them silent.
+            yield IgnoredLine(assumption=assumption, scope=scope, is_failover=True)
+
+
+def _host_lines(configuration: Configuration, *, has_zones: bool) -> Iterator[IgnoredLine]:
+    """Yield the ignored lines of a host. ``has_zones`` is true if its firewalld zones are in the input."""
+    for line, assumption in unparsed_lines(configuration.ledger):
+        subject = assumption.parameter("subject")
+        if subject == "stock-include" or (subject == "zone" and has_zones):
+            continue
+        scope = LineScope(subjects=frozenset(configuration.ledger.subjects(line)))
+        yield IgnoredLine(assumption=assumption, scope=scope)
+
+
+def _has_firewalld_files(state: SiteState, host: str) -> bool:
+    files = state.firewalls.get(host)
+    return files is not None and bool(files.firewalld)
