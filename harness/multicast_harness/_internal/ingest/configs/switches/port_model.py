@@ -23,6 +23,8 @@ from multicast_harness._internal.site.devices import Device, Port, RoutedInterfa
 from multicast_harness._internal.site.switchports import DEFAULT_VLAN
 from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
 
+_ASSUMED_STATE = "assumed_state"
+"""The key in ``lines`` that marks an interface which is down only because it lacks ``no shutdown``."""
 _LEARNS_VLANS = r"[gm]vrp(?: (?:global )?enable)?|protocols [gm]vrp .*|feature vtp|set gvrp adminmode"
 _PARTLY_STORED = (
     r"(?:switchport mode|port link-type|(?:port|interface)-mode) (?!(?:access|trunk|general|hybrid)$).*"
@@ -188,4 +190,20 @@ def _default_shutdown(index: SettingIndex) -> None:
                     None,
                     interface.lines.get("members"),
                 }:
-                    interface.is_down, interface.lines["state"] = True, interface.lines["port"]
+                    interface.is_down = True
+                    interface.lines["state"] = interface.lines[_ASSUMED_STATE] = interface.lines["port"]
+
+
+def keep_default_state(device: Device, earlier: Device) -> None:
+    """Enable the ports that were only assumed to be down, if an earlier version shows that they are up.
+
+    An edit that adds the first ``no shutdown`` to a file does not shut the other ports down.
+    """
+    for name, port in earlier.ports.items():
+        is_up_by_default = not port.is_down and "state" not in port.lines
+        later = device.ports.get(name)
+        if not is_up_by_default or later is None or not later.is_down:
+            continue
+        if _ASSUMED_STATE in later.lines:
+            later.is_down = False
+            del later.lines["state"], later.lines[_ASSUMED_STATE]

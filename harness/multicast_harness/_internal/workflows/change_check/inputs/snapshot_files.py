@@ -27,6 +27,7 @@ from multicast_harness._internal.ingest.bundles.file_sets import (
 from multicast_harness._internal.ingest.cluster_inputs import cluster_differences
 from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
 from multicast_harness._internal.ingest.configs.pasted import with_host
+from multicast_harness._internal.ingest.configs.switches.port_model import keep_default_state
 from multicast_harness._internal.ingest.draft.hosts.uplinks import is_host, names_in_path
 from multicast_harness._internal.ingest.edited_archives import (
     apply_edits,
@@ -178,6 +179,8 @@ def read_file(name: str, member: Member, parser: FileParser, earlier: InputFile 
     file = parser.file(member)
     if earlier is not None:
         file = _on_earlier_platform(file, member, earlier, parser)
+        if earlier.is_switch and len(earlier.configurations) == len(file.configurations) == 1:
+            keep_default_state(file.configurations[0].device, earlier.configurations[0].device)
         if len(earlier.hosts) == 1:
             file = _with_host_name(file, earlier.hosts[0])
     return replace(file, name=name)
