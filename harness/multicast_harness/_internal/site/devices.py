@@ -158,6 +158,17 @@ class InterfaceKind(Enum):
     """A VRRP group or a container's interface, whose address other devices may have too."""
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class VlanFilter:
+    """An access list for all packets of some VLANs.
+
+    If ``routed`` is "in" or "out", the list filters only the packets that are routed from or to the VLAN.
+    """
+
+    entries: tuple[AclEntry, ...]
+    routed: str = ""
+
+
 @dataclass(slots=True, kw_only=True)
 class RoutedInterface:
     """A layer 3 interface.
@@ -408,6 +419,8 @@ class Device(Groups):
 
     In each list, the first matching entry applies, and packets that match no entry are denied.
     """
+    vlan_filters: dict[int, VlanFilter] = field(default_factory=dict, compare=False)
+    """The access lists of VLANs and of their IP interfaces, by the number of the line that applies each."""
     lists_vlans: bool | None = None
     """Whether a VLAN exists only if the configuration declares it (see ``vlans``).
 

@@ -26,12 +26,14 @@ from multicast_harness._internal.workflows.needs.crossings import (
 )
 from multicast_harness._internal.workflows.needs.hops import HostHop, PortHop
 from multicast_harness._internal.workflows.needs.ignored_lines import IgnoredLine, IgnoredLines
+from multicast_harness._internal.workflows.needs.packets import denies_packet
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.needs.switching import VlanSegment
 
 _ASPECTS = {
     Selector.ANY: frozenset(Aspect),
     Selector.SENDER: frozenset({Aspect.PORT, Aspect.VLAN, Aspect.SENDER}),
+    Selector.FRAME: frozenset({Aspect.PORT, Aspect.VLAN, Aspect.SIZE}),
     Selector.MULTICAST: frozenset({Aspect.GROUP}),
 }
 """The differences in the traffic to which each kind of line can react."""
@@ -128,11 +130,13 @@ class LineDependencies:
         for name, switch in state.switches.items():
             ports = _ports_on(switch, hop)
             # Any switch may be the router of the VLAN.
-            if ports is None and not hop.is_routed:
+            if ports is None and not hop.routed:
                 continue
             for line in self._lines.of_switch(switch, [vlan_subject(hop.vlan), *(ports or ())]):
-                if line.scope.is_routed_only:
-                    applies = hop.is_routed or line.selector is Selector.MULTICAST
+                if line.vlan_filter is not None and line.vlan_filter.routed:
+                    applies = hop.routed == line.vlan_filter.routed
+                elif line.scope.is_routed_only:
+                    applies = bool(hop.routed) or line.selector is Selector.MULTICAST
                 else:
                     applies = ports is not None and line.scope.trusted_ports.isdisjoint(ports)
                 if applies:
@@ -158,7 +162,13 @@ class LineDependencies:
 
 
 def _can_react(line: IgnoredLine, crossing: NewCrossing[HostHop] | NewCrossing[PortHop]) -> bool:
-    return not line.is_failover and not _ASPECTS[line.selector].isdisjoint(crossing.aspects)
+    """Return whether a line may treat the new traffic of a crossing differently from the tested traffic."""
+    if line.is_failover:
+        return False
+    # A new group also depends on IGMP, which the needs do not trace.
+    if line.vlan_filter is not None and Aspect.GROUP not in crossing.aspects:
+        return any(denies_packet(line.vlan_filter.entries, packet) for packet in crossing.packets)
+    return not _ASPECTS[line.selector].isdisjoint(crossing.aspects)
 
 
 def _undeclared_vlans(state: SiteState) -> set[VlanSegment]:

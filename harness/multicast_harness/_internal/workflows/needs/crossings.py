@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Generic, NamedTuple, TypeVar
 
-from multicast_harness._internal.net.protocols.firewall.packet import UDP
+from multicast_harness._internal.net.protocols.firewall.packet import UDP, Packet
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.catalogue import Need, list_needs
 from multicast_harness._internal.workflows.needs.delivery import Connection, Route
@@ -40,11 +40,15 @@ class Aspect(StrEnum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NewCrossing(Generic[_Hop]):
-    """A hop at which a need's traffic is new in some ``aspects``. ``need`` is the title of the need."""
+    """A hop at which a need's traffic is new in some ``aspects``. ``need`` is the title of the need.
+
+    ``packets`` has one packet for each connection of the need that is new at a port in the same aspects.
+    """
 
     hop: _Hop
     need: str
     aspects: frozenset[Aspect]
+    packets: list[Packet] = field(default_factory=list, compare=False)
 
     def describe(self) -> str:
         """Return a clause that states the most fundamental difference."""
@@ -122,8 +126,17 @@ class ProvenPaths:
                 if isinstance(hop, HostHop):
                     cards.setdefault((hop, aspects), NewCrossing(hop=hop, need=need.title, aspects=aspects))
                 else:
-                    key = hop.port.key, hop.vlan, hop.is_standby, hop.is_routed, bool(hop.sender), aspects
-                    ports.setdefault(key, NewCrossing(hop=hop, need=need.title, aspects=aspects))
+                    key = (
+                        need.name,
+                        hop.port.key,
+                        hop.vlan,
+                        hop.is_standby,
+                        hop.routed,
+                        bool(hop.sender),
+                        aspects,
+                    )
+                    crossing = ports.setdefault(key, NewCrossing(hop=hop, need=need.title, aspects=aspects))
+                    crossing.packets.append(route.packet)
         return NewCrossings(cards=list(cards.values()), ports=list(ports.values()))
 
     def _new_aspects(self, connection: Connection, route: Route, hop: HostHop | PortHop) -> frozenset[Aspect]:
@@ -171,10 +184,10 @@ def _values(
     else:
         vlan = hop.vlan
         if hop.sender:
-            yield Aspect.SENDER, (route.source, hop.sender)
+            yield Aspect.SENDER, (route.packet.source, hop.sender)
     yield Aspect.VLAN, vlan
     if connection.group is not None and connection.protocol == UDP:
         yield Aspect.GROUP, (connection.group, vlan)
-    yield Aspect.ADDRESS, route.source
-    yield Aspect.ADDRESS, connection.group or connection.destination
+    yield Aspect.ADDRESS, route.packet.source
+    yield Aspect.ADDRESS, route.packet.destination
     yield Aspect.PROTOCOL, (connection.protocol, connection.port)

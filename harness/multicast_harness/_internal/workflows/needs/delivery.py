@@ -11,7 +11,6 @@ from typing import NamedTuple
 from multicast_harness._internal.ingest.draft.site_network.hosts import Bundling, Exit, Host
 from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.ingest.node_firewalls import NodeFirewall
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.net.protocols.firewall.packet import (
     TCP,
     UDP,
@@ -20,9 +19,9 @@ from multicast_harness._internal.net.protocols.firewall.packet import (
     State,
 )
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.access_lists import denies
 from multicast_harness._internal.site.hosts import TUNNELS
 from multicast_harness._internal.workflows.needs.hops import HostHop, PortHop
+from multicast_harness._internal.workflows.needs.packets import denies_packet, describe_packet, reply_to
 from multicast_harness._internal.workflows.needs.switching import (
     ActivePort,
     Switching,
@@ -75,7 +74,7 @@ class Connection:
 class Route(NamedTuple):
     """The way of a connection in one direction. ``size`` is its largest packet that all MTUs allow."""
 
-    source: Address
+    packet: Packet
     hops: tuple[HostHop | PortHop, ...]
     size: int
 
@@ -168,9 +167,10 @@ class Tracer:
             outcome = self._evaluate(connection, forward_path, return_path)
         except _Undeliverable as failure:
             outcome = failure.outcome
-        routes = [_as_route(connection, forward_path)]
+        request = _first_packet(connection, forward_path.source)
+        routes = [_as_route(connection, forward_path, request)]
         if connection.group is None:
-            routes.append(_as_route(connection, return_path))
+            routes.append(_as_route(connection, return_path, reply_to(request)))
         return replace(outcome, routes=tuple(routes))
 
     def _evaluate(self, connection: Connection, forward_path: _Path, return_path: _Path) -> ConnectionOutcome:
@@ -182,7 +182,7 @@ class Tracer:
             self._check_firewalls(sender, receiver, forward_path, [request])
             return _size_outcome(connection, forward_path)
 
-        reply = _reply_to(request)
+        reply = reply_to(request)
         _check_access_lists(return_path, reply)
         # If both ends send from the same port, each takes the other's packets for replies.
         is_symmetric = connection.protocol == UDP and connection.port == connection.source_port
@@ -227,7 +227,7 @@ class Tracer:
         is_certain = all(decision.passes is False for decision in decisions)
         verb = "drops" if is_certain else "may drop"
         first = decisions[0]
-        reason = f"the firewall of {host} {verb} {_describe(packets[0])}: {first.reason}"
+        reason = f"the firewall of {host} {verb} {describe_packet(packets[0])}: {first.reason}"
         if first.file:
             reason += f" ({first.file}:{first.line})" if first.line else f" ({first.file})"
         health = Health.BROKEN if is_certain else Health.UNKNOWN
@@ -468,23 +468,26 @@ def _joined(to_router: _Path, from_router: _Path) -> _Path:
     """Return the whole path through a router."""
     departure_interface, _ = to_router.interfaces
     _, arrival_interface = from_router.interfaces
-    hops = (*to_router.hops, *from_router.hops)
-    routed_hops = [replace(hop, is_routed=True) if isinstance(hop, PortHop) else hop for hop in hops]
     # A router reports a packet that is too large, so only the links of the sender limit the size.
     return replace(
         to_router,
         interfaces=(departure_interface, arrival_interface),
         ports=(*to_router.ports, *from_router.ports),
         weakness=to_router.weakness or from_router.weakness,
-        hops=tuple(routed_hops),
+        hops=(*_routed_hops(to_router, "in"), *_routed_hops(from_router, "out")),
     )
 
 
-def _as_route(connection: Connection, path: _Path) -> Route:
+def _routed_hops(path: _Path, direction: str) -> Iterator[HostHop | PortHop]:
+    for hop in path.hops:
+        yield replace(hop, routed=direction) if isinstance(hop, PortHop) else hop
+
+
+def _as_route(connection: Connection, path: _Path, packet: Packet) -> Route:
     size = min(mtu for mtu, _ in path.limits)
     if connection.size:
         size = min(size, connection.size)
-    return Route(source=path.source, hops=path.hops, size=size)
+    return Route(packet=packet, hops=path.hops, size=size)
 
 
 def _first_packet(connection: Connection, source: Address) -> Packet:
@@ -502,18 +505,6 @@ def _first_packet(connection: Connection, source: Address) -> Packet:
         return packet
     # VRRP has no ports, and its packets must have a TTL of 255.
     return replace(packet, source_port=None, destination_port=None, hops=255)
-
-
-def _reply_to(request: Packet) -> Packet:
-    """Return the first reply to a unicast packet."""
-    return replace(
-        request,
-        source=request.destination,
-        destination=request.source,
-        source_port=request.destination_port,
-        destination_port=request.source_port,
-        state=State.ESTABLISHED,
-    )
 
 
 def _rejection(host: str, uplink_path: Exit, port: ActivePort) -> str:
@@ -535,43 +526,20 @@ def _describe_place(host: str, interface: str, port: ActivePort, segment: VlanSe
     return f"{interface} of {host} is in VLAN {segment.vlan} ({place})"
 
 
-def _describe(packet: Packet) -> str:
-    name = {TCP: "TCP", UDP: "UDP"}.get(packet.protocol)
-    if name is None:
-        return f"IP protocol {packet.protocol}"
-    if packet.state is State.ESTABLISHED:
-        return f"replies from {name} port {packet.source_port}"
-    return f"{name} port {packet.destination_port}"
-
-
 def _check_access_lists(path: _Path, packet: Packet) -> None:
     """Require that neither an access list nor port protection drops a packet on its path."""
     for ingress, egress in _hops(path.ports):
         if ingress.is_protected and egress.is_protected:
             raise _Undeliverable(f"{ingress.title} and {egress.title} are both protected ports")
         for port, acl in ((ingress, ingress.acl_in), (egress, egress.acl_out)):
-            if acl is None or packet.version != 4:
-                continue
-            if denies(acl.entries, _packet_set(packet)):
-                reason = f"the access list {acl.name} of {port.title} denies {_describe(packet)}"
+            if acl is not None and denies_packet(acl.entries, packet):
+                reason = f"the access list {acl.name} of {port.title} denies {describe_packet(packet)}"
                 raise _Undeliverable(reason, is_guess=port.is_guess)
 
 
 def _hops(ports: Sequence[ActivePort]) -> Iterator[tuple[ActivePort, ActivePort]]:
     """Yield the ingress and the egress port of each switch."""
     return zip(ports[::2], ports[1::2], strict=False)
-
-
-def _packet_set(packet: Packet) -> dict[Field, tuple[int, int]]:
-    """Return the header fields of a packet as ranges that each contain one value."""
-    values = {
-        Field.PROTOCOL: packet.protocol,
-        Field.SOURCE: int(packet.source),
-        Field.DESTINATION: int(packet.destination),
-        Field.SOURCE_PORT: packet.source_port or 0,
-        Field.DESTINATION_PORT: packet.destination_port or 0,
-    }
-    return {name: (value, value) for name, value in values.items()}
 
 
 def _size_outcome(connection: Connection, path: _Path) -> ConnectionOutcome:

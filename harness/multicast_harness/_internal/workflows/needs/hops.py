@@ -26,15 +26,15 @@ class PortHop:
     """A port or LAG, and the VLAN in which the packet crosses it.
 
     ``sender`` names the host's interface if the packet enters the switches at this port. ``is_standby`` is
-    true if the port may carry the packet only after a failover. ``is_routed`` is true if the packet also
-    crosses a router.
+    true if the port may carry the packet only after a failover. ``routed`` is "in" before a router, "out"
+    after it, and empty if the packet is only bridged.
     """
 
     port: ActivePort
     vlan: int
     sender: str = ""
     is_standby: bool = False
-    is_routed: bool = False
+    routed: str = ""
 
     @property
     def switches(self) -> set[str]:

@@ -12,12 +12,15 @@ from multicast_harness._internal.ingest.configs.base.line_scope import LineScope
 from multicast_harness._internal.ingest.configs.base.setting_effects.failures import AGGRESSIVE_UDLD
 from multicast_harness._internal.ingest.configs.base.setting_effects.filters import ACCESS_MAP, MLAG
 from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.configs.switches.junos_groups import PARTIAL_WILDCARD
 from multicast_harness._internal.ingest.draft.hosts.unparsed_lines import unparsed_lines
+from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.draft.site_network.assumptions import ignored_settings
 from multicast_harness._internal.ingest.draft.site_network.builder import build_network
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.ingest.draft.switches.assumptions import failover_lines
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.site.devices import VlanFilter
 from multicast_harness._internal.workflows.needs.state import SiteState
 
 _SELECTORS = {
@@ -32,12 +35,16 @@ _SELECTORS = {
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class IgnoredLine:
-    """An ignored line of a device. ``is_failover`` is true if it takes effect only when a link is lost."""
+    """An ignored line of a device. ``is_failover`` is true if it takes effect only when a link is lost.
+
+    ``vlan_filter`` is the access list that the line applies to a VLAN, if all of its entries are known.
+    """
 
     assumption: Assumption
     scope: LineScope
     selector: Selector = Selector.ANY
     is_failover: bool = False
+    vlan_filter: VlanFilter | None = None
 
 
 class IgnoredLines:
@@ -92,8 +99,8 @@ def _switch_lines(
     """Yield the ignored lines of a switch. ``is_paired`` is true if its MLAG peer is in the input."""
     configuration = switch.configuration
     device, ledger = configuration.device, configuration.ledger
-    for assumption in assumptions:
-        if assumption.code not in _SELECTORS:
+    for assumption in (*assumptions, *_routed_filters(configuration, assumptions)):
+        if assumption.code not in _SELECTORS or assumption.reason == PARTIAL_WILDCARD:
             continue
         scope = line_scope(device, ledger, Line(number=assumption.line, text=""))
         if assumption.reason == REFERENCED_OBJECT or scope.rule is ACCESS_MAP:
@@ -103,11 +110,26 @@ def _switch_lines(
         selector = _SELECTORS[assumption.code]
         if scope.rule is not None and scope.rule.selector is not Selector.ANY:
             selector = scope.rule.selector
-        yield IgnoredLine(assumption=assumption, scope=scope, selector=selector)
+        vlan_filter = device.vlan_filters.get(assumption.line)
+        yield IgnoredLine(assumption=assumption, scope=scope, selector=selector, vlan_filter=vlan_filter)
     for line, assumption in failover_lines(configuration, switch.name):
         scope = line_scope(device, ledger, line)
         if scope.rule is not AGGRESSIVE_UDLD:  # A step takes links down, but never leaves them silent.
             yield IgnoredLine(assumption=assumption, scope=scope, is_failover=True)
+
+
+def _routed_filters(configuration: Configuration, listed: Sequence[Assumption]) -> Iterator[Assumption]:
+    """Yield the access lists of the VLANs' IP interfaces, which the stand-in for the router lacks."""
+    ledger = configuration.ledger
+    unlisted = configuration.device.vlan_filters.keys() - {assumption.line for assumption in listed}
+    for line in ledger.lines:
+        if line.number in unlisted and configuration.device.vlan_filters[line.number].routed:
+            yield AssumptionCode.SWITCH_SETTING.assumption(
+                file=ledger.source,
+                line=line.number,
+                text=quote(line.text),
+                reason="the filtering of routed traffic is not modelled",
+            )
 
 
 def _host_lines(configuration: Configuration, *, has_zones: bool) -> Iterator[IgnoredLine]:

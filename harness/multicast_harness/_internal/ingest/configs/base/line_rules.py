@@ -62,6 +62,8 @@ class Selector(Enum):
     ANY = auto()
     SENDER = auto()
     """Only the port, the VLAN and the addresses of the connected host count."""
+    FRAME = auto()
+    """Only the port, the VLAN and the size of a frame count."""
     MULTICAST = auto()
     """The statement cannot drop unicast traffic on a path that the model traces."""
 

@@ -15,6 +15,7 @@ from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
 
 _VLAN_INTERFACE = re.compile(r"interface (?:vlan|ve)|interfaces (?:irb|vlan) unit", re.IGNORECASE)
 _VLAN_LIST = re.compile(r"\bvlan(?:-list)? (\d[\d,-]*)$")
+_VLAN_NAME = re.compile(r"secure-access-port vlan (\S+)")
 _PORT_LIST = re.compile(r",| (?:-|to) |\d-\d")
 _ARP_INSPECTION = re.compile(r"ip arp inspection vlan |arp[- ](?:protect|inspection) vlan ")
 _TRUSTED_PORT = re.compile(r"(?:ip )?arp[- ](?:inspection|protect) trust$")
@@ -39,7 +40,9 @@ def line_scope(device: Device, ledger: LineCoverage, line: Line) -> LineScope:
     subjects = frozenset(ledger.subjects(line))
     clauses = ledger.clauses(line)
     if len(clauses) != 1:
-        return LineScope(subjects=subjects)
+        # A range or a group repeats one statement for each of its ports.
+        rules = {rule_for(clause) for clause in clauses}
+        return LineScope(subjects=subjects, rule=rules.pop() if len(rules) == 1 else None)
     clause = clauses[0]
     rule = rule_for(clause)
     if not subjects and rule is not None:
@@ -56,6 +59,9 @@ def _named_subjects(device: Device, clause: Clause) -> frozenset[str]:
     """Return the VLANs or the single ports that a global statement names."""
     if match := _VLAN_LIST.search(clause.text):
         return frozenset(map(vlan_subject, listed_vlans(match[1]) or ()))
+    if match := _VLAN_NAME.search(clause.text):
+        named = [number for number, vlan in device.vlans.items() if vlan.name == match[1]]
+        return frozenset(map(vlan_subject, named))
     if _PORT_LIST.search(clause.text):
         return frozenset()  # A range covers ports that it does not name.
     names = set()

@@ -23,6 +23,7 @@ _MAX_LOOKUPS = 1_000_000
 
 A chassis with 1,000 ports needs a tenth of this limit.
 """
+PARTIAL_WILDCARD = "this wildcard is applied only to ports that other lines mention"
 _MAX_PORTS = 1000
 _CHOICE = re.compile(r"\[([\d,-]{1,40})\]")
 _NUMBERED = re.compile(r"^(?P<head>.*?)(?P<last>\d{1,4})$")
@@ -167,10 +168,7 @@ def _members(port_range: Node, interfaces: Node, doubts: list[tuple[Line, str]])
         for name in _choices(member.word):
             if "*" in name or "?" in name:
                 found.extend(port for port in interfaces.children if fnmatchcase(port, name))
-                doubts.extend(
-                    (line, "this wildcard is applied only to ports that other lines mention")
-                    for line in member.lines
-                )
+                doubts.extend((line, PARTIAL_WILDCARD) for line in member.lines)
             else:
                 found.append(name)
     if len(found) > _MAX_PORTS:

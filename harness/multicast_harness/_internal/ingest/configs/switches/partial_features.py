@@ -19,12 +19,12 @@ from multicast_harness._internal.ingest.configs.switches.acl_entries import (
 )
 from multicast_harness._internal.ingest.configs.switches.setting_index import Setting, SettingIndex
 from multicast_harness._internal.site.access_lists import MULTICAST
-from multicast_harness._internal.site.devices import AclEntry
+from multicast_harness._internal.site.devices import AclEntry, VlanFilter
 from multicast_harness._internal.site.switchports import switchports
 from multicast_harness._internal.site.vlan_ranges import vlans
 
 _VLAN_ACL = {
-    "aos-cx": r"apply access-list ip (\S+) in",
+    "aos-cx": r"apply access-list ip (\S+) (?:in|out)",
     "procurve": r'ip access-group "?([^\s"]+)"? vlan(?:-in)?',
     **dict.fromkeys(("junos", "junos-els"), r"(?:forwarding-options )?filter input (\S+)"),
 }
@@ -45,6 +45,9 @@ def read_partial_features(index: SettingIndex, lists: Mapping[str, AccessList]) 
         else {}
     )
     for numbers, name, entries, setting in filters:
+        device.vlan_filters[setting.line.number] = VlanFilter(entries=entries)
+        if setting.text.endswith(" out"):
+            continue
         for port in (ports[port] for port, vlan in access.items() if vlan in numbers):
             if not port.acl_in:
                 port.acl_in, port.lines["acl_in"], device.acls[name] = name, setting.line.number, entries

@@ -26,6 +26,7 @@ from multicast_harness._internal.site.devices import (
     Port,
     RoutedInterface,
     StormLimit,
+    VlanFilter,
 )
 
 _LEVEL = r"(?P<level>\d{1,12}(?:\.\d{1,3})?)(?P<factor>[kmg])?"
@@ -213,15 +214,7 @@ def _access_lists(index: SettingIndex, lists: Mapping[str, AccessList]) -> None:
     device = index.device
     found: list[tuple[Port | RoutedInterface, Setting, re.Match[str]]]
     found = [*index.of_ports(_PORT_ACL.get(device.platform, _ACCESS_GROUP))]
-    for routed, setting, match in (
-        index.of_routed(_SVI_ACL[device.platform]) if device.platform in _SVI_ACL else ()
-    ):
-        if routed.vlan is None or "." in routed.name:
-            continue
-        if match["direction"] == "in":
-            found.append((routed, setting, match))
-        elif device.platform == "cisco-ios":  # applies to routed packets, not to those that the switch sends
-            index.ledger.assess(setting.line, Impact.ROUTING, "routing between subnets is not modelled")
+    found += _routed_access_lists(index, lists)
     applied: dict[tuple[str, str], tuple[Port | RoutedInterface, dict[str, Setting]]] = {}
     for owner, setting, match in found:
         _, names = applied.setdefault((owner.name, f"acl_{match['direction']}"), (owner, {}))
@@ -254,6 +247,27 @@ def _access_lists(index: SettingIndex, lists: Mapping[str, AccessList]) -> None:
                 )
                 index.ledger.mark_not_understood(setting.line, reason)
                 index.ledger.set_topic(setting.line, AssumptionTopic.MULTICAST_CONTROL)
+
+
+def _routed_access_lists(
+    index: SettingIndex, lists: Mapping[str, AccessList]
+) -> list[tuple[RoutedInterface, Setting, re.Match[str]]]:
+    """Record the access lists of the VLAN interfaces, and return those that filter incoming packets."""
+    device = index.device
+    if device.platform not in _SVI_ACL:
+        return []
+    incoming = []
+    for routed, setting, match in index.of_routed(_SVI_ACL[device.platform]):
+        if routed.vlan is None or "." in routed.name:
+            continue
+        entries = with_final_action(index, lists[match["name"]]) if match["name"] in lists else None
+        if entries is not None and not setting.is_no:
+            device.vlan_filters[setting.line.number] = VlanFilter(entries=entries, routed=match["direction"])
+        if match["direction"] == "in":
+            incoming.append((routed, setting, match))
+        elif device.platform == "cisco-ios":  # applies to routed packets, not to those that the switch sends
+            index.ledger.assess(setting.line, Impact.ROUTING, "routing between subnets is not modelled")
+    return incoming
 
 
 def _is_member(owner: Port | RoutedInterface) -> bool:

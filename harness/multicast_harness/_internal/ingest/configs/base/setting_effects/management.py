@@ -15,7 +15,7 @@ MANAGEMENT_BLOCK = re.compile(
     r"|aaa(?:$| group| authentication-server| server-group| attribute| ias-user)|(?:hw)?tacacs|radius|ldap"
     r"|(?:local-user|user-group|user-identity|role|domain) |crypto|pki|public-key|rsa|ssl|key-string|user-key"
     r"|ip (?:ssh pubkey-chain|dns )|username \S+$|netconf|restconf|nxapi|aruba-central|cli-session"
-    r"|archive|log config|logging (?:filter|policy|tls-profile)|call-?home|event-monitor"
+    r"|archive|log config|logging (?:filter|policy|tls-profile)|call-?home|event-monitor|wsma |ip flow-top"
     r"|flow |telemetry|sflow$|daemon |queue-monitor|monitor |protocol lldp|snmp-server (?:group|context)"
     r"|(?:s?ntp|clock|lldp|snmp)$",
     re.IGNORECASE,
@@ -41,6 +41,7 @@ MANAGEMENT = (
         r"/(?:snmp|system (?:logging|note|leds|health|resource)|ip (?:neighbor|traffic-flow|accounting))",
         r"/tool (?:e-mail|graphing|bandwidth-server|sms|sniffer)",
         r"/(?:lcd|dude|system (?:ups|gps))|monitor (?:connectivity|layer1|telemetry)|icam|hardware counter",
+        r"ip flow-(?:export|cache|top-talkers)|ipv6 ioam|device-sensor|device classifier|epm logging",
         r"(?:counters|statistics) per-entry|platform qfp utilization|ip sla (?:responder|enable)",
     ),
     irrelevant(
@@ -60,7 +61,7 @@ MANAGEMENT = (
         r"ip (?:ssh|scp|telnet|https?|t?ftp|finger|bootp|rcmd|authorized-managers)|web-management",
         r"rest|restconf|netconf\S*|nxapi|aruba-central|activate|manager|oobm|serviceport",
         r"crypto (?:pki|key|certificate|ca)|pki|public-key|rsa|ssl|key(?! chain)",
-        r"(?:include|encrypt)-credentials",
+        r"(?:include|encrypt)-credentials|wsma|parser (?:cache|config|view)|shell processing|setup express",
         r"management (?:api|ssh|console|telnet|security|access-list|access-class|route|cvx|defaults)",
         r"service (?:password-\S+|pad|tcp-\S+|udp-\S+)|key-string|server-private|vstack",
         r"encrypted (?:radius|tacacs|snmp|sntp|ip ssh)\S*",
