@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 from multicast_harness import check_change, rehearse
+from multicast_harness._internal.ingest.configs.read import read
 
 LAYOUTS = Path(__file__).parents[4] / "benchmarks/layouts"
 AUTHENTICATION = " dot1x pae authenticator\n"
@@ -191,3 +192,7 @@ def test_first_no_shutdown_in_a_file_does_not_shut_the_other_ports_down(tmp_path
     (tmp_path / "new.cfg").write_text(f"!Command: show running-config\n{ports}{added}")
 
     assert check_change(tmp_path / "old.cfg", tmp_path / "new.cfg").status == "passed"
+
+
+def test_unknown_line_does_not_turn_an_ios_file_into_a_junos_file():
+    assert read(switch(1, "frobnicate\n")).platform.name == "cisco-ios"

@@ -187,6 +187,8 @@ def _read_lines(lines: Sequence[Line], source: str, platform: str) -> Configurat
     if is_identified and len(readings) == 1:
         return readings[0]
     # A candidate is ruled out if its parser understands less of the text than another candidate's parser.
+    # A parser that uses no line at all has few unknown statements only because it cannot split the lines.
+    readings = [reading for reading in readings if reading.ledger.counts()[LineStatus.USED]] or readings
     unknown = [len(_statement_kinds(reading.ledger, only_unknown=True)) for reading in readings]
     best, *rivals = (
         reading for reading, count in zip(readings, unknown, strict=True) if count == min(unknown)

@@ -266,6 +266,9 @@ class Tracer:
 
         in_interface = self._arrival_interface(sender, hop.interface, next_host, hop.address)
         path = self._cross(sender, hop.interface, next_host, in_interface, source or hop.source)
+        if next_host.is_router or sender.is_router:
+            direction = "in" if next_host.is_router else "out"
+            path = replace(path, hops=tuple(_mark_routed(path.hops, direction)))
         if next_host is receiver:
             return path
         from_router = self._route(next_host, receiver, destination, source=None)
@@ -474,12 +477,12 @@ def _joined(to_router: _Path, from_router: _Path) -> _Path:
         interfaces=(departure_interface, arrival_interface),
         ports=(*to_router.ports, *from_router.ports),
         weakness=to_router.weakness or from_router.weakness,
-        hops=(*_routed_hops(to_router, "in"), *_routed_hops(from_router, "out")),
+        hops=(*to_router.hops, *from_router.hops),
     )
 
 
-def _routed_hops(path: _Path, direction: str) -> Iterator[HostHop | PortHop]:
-    for hop in path.hops:
+def _mark_routed(hops: Sequence[HostHop | PortHop], direction: str) -> Iterator[HostHop | PortHop]:
+    for hop in hops:
         yield replace(hop, routed=direction) if isinstance(hop, PortHop) else hop
 
 
