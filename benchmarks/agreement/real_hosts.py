@@ -8,7 +8,7 @@ seeds. Each case runs for 600 s in a User Mode Linux kernel, and through `mcast 
 The two agree if every pair of sender and receiver loses datagrams at the same times, give or take 20 s,
 after the first 45 s.
 
-Run .ci/kernel and .ci/ifupdown2 first. Measurements take about 5 CPU seconds each and are cached in
+Run .ci/kernel and .ci/unpack ifupdown2 first. Measurements take about 5 CPU seconds each and are cached in
 ~/.cache/multicast-harness/reference. Exit code 1 means that a case differs without a known quirk.
 """
 

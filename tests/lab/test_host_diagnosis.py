@@ -76,7 +76,7 @@ def faults(outcome):
 def run_router(tmp_path, kernel):
     daemon = caches.folder("pimd") / "usr/sbin/pimd"
     if not daemon.exists():
-        pytest.skip("pimd has not been unpacked; fix: run .ci/pimd")
+        pytest.skip("pimd has not been unpacked; fix: run .ci/unpack pimd")
 
     def run(variant, commands, configuration=""):
         (tmp_path / "pimd.conf").write_text(configuration + PIMD, encoding="utf-8")

@@ -13,7 +13,7 @@ from pathlib import Path
 GUEST = Path(__file__).with_name("guest.py")
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "multicast-harness"
 IFUPDOWN2 = CACHE / "ifupdown2"
-"""The unpacked package, which ``.ci/ifupdown2`` provides."""
+"""The unpacked package, which ``.ci/unpack ifupdown2`` provides."""
 TIMEOUT_S = 900
 
 

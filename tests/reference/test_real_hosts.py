@@ -19,7 +19,7 @@ def measure():
     except HostError as error:
         pytest.skip(str(error))
     if not machine.IFUPDOWN2.exists():
-        pytest.skip("ifupdown2 has not been unpacked; fix: run .ci/ifupdown2")
+        pytest.skip("ifupdown2 has not been unpacked; fix: run .ci/unpack ifupdown2")
     return lambda network: machine.run_cached(kernel, networks.job(network), machine.CACHE / "reference")[
         "missed"
     ]
