@@ -53,6 +53,13 @@ DECIDED_BY = {
     "membership_interval": ("snooping: on, querier: off, newest_version: 3, unregistered: drop", DELIVERED),
 }
 """For each deciding default, the switch settings, expectation and receivers that leave the verdict to it."""
+PRUNED = "{load: non-members, from: 300s, until: 600s, at_most: 0%}"
+DECIDED_WITH_QUERIER_BY = {
+    "snooping": (f"{QUERIER}, unregistered: drop", PRUNED),
+    "querier": ("snooping: on, address: 10.77.0.250, unregistered: drop", PRUNED),
+    "membership_interval": (f"snooping: on, {QUERIER.replace('30s', '200s')}, unregistered: drop", DELIVERED),
+}
+"""The replacements for a platform that floods without a querier, where these defaults then have no effect."""
 DECIDING_VALUES = [(name, setting) for name in VENDOR_PROFILES for setting in DECIDED_BY]
 
 ARUBA = """\
@@ -116,14 +123,45 @@ def test_verified_default_cites_a_source_from_the_profiles_own_vendor(name: str,
 def test_unverified_default_is_reported_with_an_alternative_that_reverses_the_verdict(
     name: str, setting: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    file = _write_scenario(tmp_path, name, *DECIDED_BY[setting])
+    cases = dict(DECIDED_BY)
+    if profiles.load(name).value_of("flood_until") != "never":
+        cases |= DECIDED_WITH_QUERIER_BY
+    file = _write_scenario(tmp_path, name, *cases[setting])
     code = execute(["predict", "--strict", "--json", file])
     assumptions = json.loads(capsys.readouterr().out)["assumptions"]
-    reversing = [
-        found["parameters"]["setting"] for found in assumptions if "reversed_by" in found["parameters"]
-    ]
     assert code in {ExitCode.FAILED, ExitCode.UNVERIFIED}
-    assert setting in reversing
+    assert setting in _reversing_settings(assumptions)
+
+
+def _reversing_settings(assumptions: list[dict]) -> list[str]:
+    parameters = [found.get("parameters", {}) for found in assumptions]
+    return [found["setting"] for found in parameters if "reversed_by" in found]
+
+
+def test_expected_loss_under_an_explicit_unregistered_rule_is_unverified(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    settings = "snooping: on, querier: off, unregistered: drop, membership_interval: 260s"
+    lost = "{deliver: data, from: 300s, until: 400s, result: none}"
+    file = _write_scenario(tmp_path, "cisco-nxos", settings, lost)
+    assert execute(["predict", "--strict", "--json", file]) == ExitCode.UNVERIFIED
+    assert _reversing_settings(json.loads(capsys.readouterr().out)["assumptions"]) == ["flood_until"]
+
+
+@pytest.mark.parametrize(
+    ("host", "result", "reversing"),
+    [("", "all", []), (", host: {ignores_queries: [from-zero]}", "none", ["queries_from_zero"])],
+    ids=["ordinary-hosts", "hosts-ignore-zero"],
+)
+def test_routeros_query_source_is_reported_if_a_host_checks_it(
+    host: str, result: str, reversing: list[str], tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    expectation = f"{{deliver: data, from: 300s, until: 400s, result: {result}}}"
+    path = Path(_write_scenario(tmp_path, "mikrotik", "snooping: on, querier: on", expectation))
+    path.write_text(path.read_text().replace("count: 3, on: sw1", f"count: 3, on: sw1{host}"))
+    code = execute(["predict", "--strict", "--json", str(path)])
+    assert code == (ExitCode.UNVERIFIED if reversing else ExitCode.PASSED)
+    assert _reversing_settings(json.loads(capsys.readouterr().out)["assumptions"]) == reversing
 
 
 @pytest.mark.parametrize("name", ["aruba-cx", "huawei", "juniper-els", "netgear-m4300", "netgear-smart"])

@@ -6,6 +6,7 @@ import multicast_harness
 import pytest
 from multicast_harness._internal.analysis.verdicts import vendor_defaults
 from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.scenario.profiles import load
@@ -65,7 +66,42 @@ def test_a_pass_that_depends_on_flooding_names_the_default(outcome):
     passed = outcome(profile="cisco-catalyst")
     assert passed.status is Status.PASSED
     assert "flood_until" in settings(passed)
-    assert outcome(profile="cisco-catalyst", switch=", unregistered: router-ports").status is Status.FAILED
+
+
+@pytest.mark.parametrize(
+    ("profile", "status", "reported"),
+    [
+        ("juniper-ex", Status.FAILED, {"flood_until"}),
+        ("cisco-catalyst", Status.PASSED, {"flood_until"}),
+        ("mikrotik", Status.PASSED, set()),
+        ("class-a", Status.FAILED, set()),
+    ],
+)
+def test_explicit_unregistered_rule_keeps_a_platforms_flooding_without_a_querier(
+    outcome, profile, status, reported
+):
+    found = outcome(profile=profile, switch=", snooping: on, unregistered: drop, membership_interval: 260s")
+    assert found.status is status
+    assert settings(found) & {"flood_until"} == reported
+
+
+@pytest.mark.parametrize(
+    ("changes", "is_reported"),
+    [
+        ({}, True),
+        ({"group": "239.192.3.20, ttl: 2"}, False),
+        ({"switch": ", snooping: on, querier: {address: 10.77.0.250}"}, False),
+        ({"switch": ", snooping: off"}, False),
+        ({"profile": "cisco-nxos"}, False),
+    ],
+    ids=["withheld", "higher-ttl", "delivered", "no-snooping", "other-platform"],
+)
+def test_aos_cx_flooding_of_ttl_1_is_reported_if_the_switch_withheld_such_traffic(
+    outcome, changes, is_reported
+):
+    found = outcome(**{"profile": "aruba-cx", "switch": ", snooping: on"} | changes)
+    codes = {assumption.code for assumption in found.assumptions}
+    assert (AssumptionCode.MULTICAST_SETTING in codes) == is_reported
 
 
 @pytest.mark.parametrize(
@@ -73,7 +109,7 @@ def test_a_pass_that_depends_on_flooding_names_the_default(outcome):
     [
         {"switch": ", querier: on"},
         {"switch": ", snooping: off"},
-        {"switch": ", unregistered: router-ports, membership_interval: 260s"},
+        {"switch": ", unregistered: router-ports, membership_interval: 400s"},
         {"until": "100s"},
         {"group": "224.0.0.200"},
         {"profile": "class-c"},
@@ -107,7 +143,7 @@ def test_a_users_profile_is_reported_with_its_own_file(outcome, tmp_path):
 
 def test_every_profile_setting_has_a_rule():
     rules = {*vendor_defaults._ALWAYS_ACTIVE, *vendor_defaults._WHILE_SNOOPING}
-    assert rules == {*SETTINGS, *(f"querier_defaults.{key}" for key in QUERIER)}
+    assert rules == {"floods_ttl_1", *SETTINGS, *(f"querier_defaults.{key}" for key in QUERIER)}
 
 
 TWO_SWITCHES = """\

@@ -50,6 +50,7 @@ _TOPICS = {
 _TOPIC_OF = {setting: topic for topic, settings in _TOPICS.items() for setting in settings}
 _QUERIER = "querier_defaults."
 _TIMEOUTS = ("membership_interval", "router_port_interval")
+_FLOODS_TTL_1 = "aruba-cx"
 
 
 def unverified_defaults(
@@ -58,7 +59,7 @@ def unverified_defaults(
     """Yield an assumption for each unverified vendor profile value, naming the switches that use it.
 
     A switch does not use the value if the scenario overrides it. The assumed spanning tree settings of an
-    imported switch are included.
+    imported switch are included, and so is the documented behaviour that a profile cannot express.
     """
     yield from assumed_delays(variant, plan)
     network = variant.scenario.network
@@ -118,6 +119,13 @@ def _candidates(profile: Profile) -> tuple[tuple[str, Assumption], ...]:
         if origin.setting in _TIMEOUTS and isinstance(value, float):
             parameters["timeout_s"] = f"{value:g}"
         found.append((origin.setting, assumption.with_parameters(**parameters)))
+    if _FLOODS_TTL_1 in (profile.name, profile.platform, *profile.bases()):
+        reason = (
+            f"{profile.name} is assumed to snoop IPv4 multicast with a TTL of 1, but the AOS-CX 10.06 "
+            "Multicast Guide states that it is flooded in the VLAN; test this on your switch"
+        )
+        file = f"profiles/{_FLOODS_TTL_1}.yaml"
+        found.append(("floods_ttl_1", AssumptionCode.MULTICAST_SETTING.assumption(file=file, reason=reason)))
     return tuple(found)
 
 
@@ -140,9 +148,7 @@ def _keys(layers: Iterable[BaseModel]) -> Iterator[str]:
             if value is None:
                 continue
             yield key
-            if key == "unregistered":  # An explicit rule applies whether or not a querier is known.
-                yield "flood_until"
-            elif key == "querier" and isinstance(value, BaseModel):
+            if key == "querier" and isinstance(value, BaseModel):
                 yield from (_QUERIER + name for name in value.model_fields_set)
                 if "address" in value.model_fields_set:
                     yield "queries_from_zero"

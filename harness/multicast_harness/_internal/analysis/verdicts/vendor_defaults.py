@@ -242,6 +242,31 @@ class Domain:
         )
 
     @cached_property
+    def may_have_ttl_1(self) -> bool:
+        """Whether an evaluated IPv4 group can reach a switch with a TTL of 1.
+
+        The TTL of a program or a VXLAN is unknown, and is 1 by default. Each router decrements it.
+        """
+        if self._dialect is not Dialect.IGMP:
+            return False
+        replies = (stream for tool in self._plan.tools for stream in tool.answers())
+        streams = [stream for stream in (*self.streams, *replies) if stream.group in self.groups]
+        if self._plan.programs or self.groups - {stream.group for stream in streams}:
+            return True
+        routers = {self._plan.host(route.came_in).owner for route in self._plan.routes}
+        return any(stream.ttl <= 1 + len(routers) for stream in streams)
+
+    @cached_property
+    def hosts_check_sources(self) -> bool:
+        """Whether a host or a packet filter may discard a query because of its source address."""
+        for network in self._networks:
+            for name in (host.name for host in self._hosts):
+                host = network.host(name)
+                if host.emulated or host.firewall or network.switch(host.switch).filters:
+                    return True
+        return any(host.owner in self._plan.linux_hosts for host in self._hosts)
+
+    @cached_property
     def shares_mac(self) -> bool:
         """Whether an evaluated group maps to the same multicast MAC address as another group."""
         own = {multicast_mac(group) for group in self.groups}
@@ -373,7 +398,7 @@ def _newest_version(switch: _Switch, domain: Domain) -> bool:
 def _query_source(switch: _Switch, domain: Domain) -> bool:
     """Return whether another device, or an expectation, can react to the source address of the queries."""
     has_observer = len(domain.switches) > 1 or len(domain.queriers) > 1 or bool(domain.inspected)
-    return any(switch.enabled_queriers()) and has_observer
+    return any(switch.enabled_queriers()) and (has_observer or domain.hosts_check_sources)
 
 
 def _querier(switch: _Switch, domain: Domain) -> bool:
@@ -480,6 +505,7 @@ _WHILE_SNOOPING: dict[str, _Rule] = {
     "source_filtering": lambda switch, domain: switch.on_path and domain.uses_sources,
     "any_source_in_ssm": lambda _, domain: any(map(source_specific, domain.groups)),
     "floods_link_groups": lambda _, domain: any(map(is_link_local_group, domain.groups)),
+    "floods_ttl_1": lambda switch, domain: switch.did.withheld and domain.may_have_ttl_1,
     "most_groups": _limits,
     "most_groups_per_port": _limits,
     "above_most_groups": _limits,

@@ -7,7 +7,9 @@ about: >-
   Snooping is disabled by default before release 10.16. For later releases, set snooping: on. The drop-unknown
   filter is enabled by default, so a snooping switch does not flood unregistered groups. To model "no ip igmp
   snooping drop-unknown", set unregistered: flood. The querier belongs to a routed VLAN interface, and starts
-  sending IGMPv3 queries as soon as IGMP is enabled on that interface (querier: on).
+  sending IGMPv3 queries as soon as IGMP is enabled on that interface (querier: on). According
+  to the 10.06 guide (page 14), IPv4 multicast with a TTL of 1 is flooded regardless of memberships. This is not
+  simulated, and a result that it could change has an assumption.
 
 sources:
   guides: >-

@@ -35,7 +35,7 @@ changes:
     shows: igmp-querier
     watch: >-
       verify on a neighbouring switch, because this switch never lists itself as the querier; it sends only
-      untagged queries, from 0.0.0.0, so a tagged VLAN needs a querier on another device
+      untagged queries, in older releases from 0.0.0.0, so a tagged VLAN needs a querier on another device
     source: snooping
     verified: true
   querier version:
