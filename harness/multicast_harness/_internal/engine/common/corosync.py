@@ -53,6 +53,7 @@ def _program(plan: Plan, tool: PlanCorosync, host: PlanHost, chance: random.Rand
             size=tool.size,
             hop_s=REAL_HOP_S,
             start_s=cluster.start_of(host.name),
+            stop_s=cluster.stop_s,
             ring=replace(ring, node_ids=cluster.node_ids, every_rotation=needs_every_rotation(plan)),
         ),
         create_transport(plan, tool, host.name, ring.token_s, chance),

@@ -103,6 +103,7 @@ def _arguments(plan: Plan, tool: PlanCorosync, hosted: ScheduledProgram) -> tupl
         "peers": peers,
         "cast": own.casts[0].value,
         "period_s": tool.message_s,
+        "stop_after_s": tool.stop_s - hosted.start_s,
         "size": tool.size,
         "ring_number": round(hosted.start_s) * _RING_NUMBERS_PER_S if has_rebooted else 0,
         "has_device": has_quorum_device(files[CONFIG_FILE]),

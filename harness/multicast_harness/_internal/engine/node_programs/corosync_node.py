@@ -72,6 +72,7 @@ class Settings(NamedTuple):
     scenario's own files or commands can prevent corosync from starting. ``host`` is the name in the scenario.
     ``pacemaker`` and ``proxmox`` contain the settings of the fencing software, if the node runs it.
     ``takes_commands`` is true if the lab sends new files and reload requests to standard input.
+    ``stop_after_s`` is the time from this node's start until all nodes stop.
     """
 
     files: dict[str, str]
@@ -86,6 +87,7 @@ class Settings(NamedTuple):
     has_device: bool
     polls_votes: bool
     may_fail: bool
+    stop_after_s: float = math.inf
     takes_commands: bool = False
     pacemaker: dict[str, Any] | None = None
     proxmox: dict[str, Any] | None = None
@@ -179,7 +181,8 @@ class Application(_Client):
         super().__init__("cpg", 4, _GroupCallbacks(deliver=_Deliver(self._deliver)))
         self._settings = settings
         self._period_ns = round(settings.period_s * 1e9)  # float rounding would depend on the kernel's uptime
-        self._due_ns = _start_time_ns() + self._period_ns
+        self._start_ns = _start_time_ns()
+        self._due_ns = self._start_ns + self._period_ns
         self._has_joined = self._awaits_echo = False
         self._echoed_s = -math.inf
         self._queued = self._sent = 0
@@ -190,7 +193,10 @@ class Application(_Client):
     def work(self) -> float:
         """Send the messages that are due, and return the number of seconds until the next call."""
         while time.monotonic_ns() >= self._due_ns:
+            elapsed_s = (self._due_ns - self._start_ns) / 1e9
             self._due_ns += self._period_ns
+            if math.isclose(elapsed_s, self._settings.stop_after_s, abs_tol=1e-3):
+                continue  # the cluster is stopping, so the message could not be delivered
             self._queued += 1
             print_line(f"application: sending seq={self._queued}")
         if not self._has_joined and self.connect():

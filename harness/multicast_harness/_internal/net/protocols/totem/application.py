@@ -28,6 +28,8 @@ keeps the token rotating, which shortens the time until a node notices that it f
 """
 _ORDER_S = 1e-6
 """The time between the messages of one batch, which fixes their order."""
+_BATCH_S = 1e-3
+"""An upper bound on the time between the first and the last message of one batch."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -79,6 +81,11 @@ class Application:
         self._sent += 1
         data = self._sent.to_bytes(_NUMBER_BYTES, "little").ljust(self._size, b"\0")
         return RequestSentToAll(peers=self._peers, sequence=self._sent), node.send(data, now)
+
+    def omit_message_at(self, stop_s: float, now: float) -> None:
+        """Omit a message that has become due just as the cluster stops, because it could not be delivered."""
+        if self.due_s <= now and abs(self.due_s - stop_s) < _BATCH_S:
+            self.due_s += self.period_s
 
     def receive(self, delivered: Delivered) -> list[AnswerReceived]:
         """Process a packet that Totem delivered. Return an event for each complete message from a peer."""

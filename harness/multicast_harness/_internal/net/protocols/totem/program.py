@@ -63,6 +63,8 @@ class ClusterNodeConfig:
     ring: TotemConfig
     start_s: float | None = None
     """The scheduled time of the node's first start, from which the periods of its messages are counted."""
+    stop_s: float = math.inf
+    """The scheduled time at which all nodes stop."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -224,6 +226,7 @@ class ClusterNode:
         due_s = self.totem.next_deadline()
         if due_s is not None and due_s <= now:
             self._apply_effects(self.totem.tick(now), now, effects)
+        self.application.omit_message_at(self.config.stop_s, now)
         if self.application.due_s <= now and not self._ended:
             sent, results = self.application.send(self.totem, now)
             effects.append(sent)
