@@ -1,4 +1,4 @@
-"""Assumptions about multicast routers and queriers whose behaviour the harness does not take from Linux."""
+"""Assumptions about routing and queriers, where the harness does not take the behaviour from Linux."""
 
 from __future__ import annotations
 
@@ -8,11 +8,15 @@ from dataclasses import replace
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.name_matching import format_names
 from multicast_harness._internal.net.protocols.firewall.packet import Direction
+from multicast_harness._internal.plan.resolve.names import Names
+from multicast_harness._internal.plan.topology.next_hops import Routes
 from multicast_harness._internal.plan.types.filtering import query_packet
 from multicast_harness._internal.plan.types.model import Plan, PlanHost, PlanStream
 from multicast_harness._internal.plan.types.multicast_paths import find_ingress_interfaces, routed_streams
+from multicast_harness._internal.scenario.loader import LoadedVariant
 
 _IPV4_AND_UDP_HEADERS = 28
+_LOOSE = 2
 
 
 def router_assumptions(plan: Plan) -> Iterator[Assumption]:
@@ -27,6 +31,26 @@ def router_assumptions(plan: Plan) -> Iterator[Assumption]:
                 "host's firewall drops incoming queries"
             )
             yield AssumptionCode.FIREWALL_RULE.assumption(file=str(plan.file), reason=reason)
+
+
+def loose_reverse_paths(variant: LoadedVariant, plan: Plan, names: Names) -> Iterator[Assumption]:
+    """Yield an assumption for each loose reverse path filter that would drop the packets of another host.
+
+    Labs and the model treat loose mode as no filter, which is exact as long as the node has a route.
+    """
+    for name, node in variant.scenario.network.nodes.items():
+        if node.rp_filter != _LOOSE:
+            continue
+        hosts = [plan.host(member) for member in names.several.get(name, (name,))]
+        hosts = [host for host in hosts if host.lacks_default_route]
+        routes = Routes(plan.hosts, plan.switches, plan.links)
+        if any(routes.lacks_route(host, other) for host in hosts for other in plan.hosts):
+            where = variant.where(("network", "nodes", name, "rp_filter"), key=True)
+            reason = (
+                "a loose reverse path filter is not applied, but it would drop packets from the hosts to "
+                f'which {name} has no route; set it with a "linux" sysctl command instead'
+            )
+            yield AssumptionCode.HOST_SETTING.assumption(file=str(where.file), line=where.line, reason=reason)
 
 
 def _routing_differences(plan: Plan, stream: PlanStream, switch: str, mtu: int) -> Iterator[Assumption]:

@@ -7,13 +7,9 @@ from collections.abc import Container, Iterator
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.name_matching import format_names
 from multicast_harness._internal.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
-from multicast_harness._internal.plan.resolve.names import Names
-from multicast_harness._internal.plan.topology.next_hops import Routes
 from multicast_harness._internal.plan.types.model import ActionKind, Cast, ExpectProgram, Plan, PlanStream
 from multicast_harness._internal.plan.types.programs import ProgramCheck
 from multicast_harness._internal.scenario.loader import LoadedVariant
-
-_LOOSE = 2
 
 
 def shared_memberships(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption]:
@@ -59,26 +55,6 @@ def raised_source_limits(
                 f"net.ipv4.igmp_max_msf is assumed to be raised from its default of {limit}"
             )
             yield _at_traffic(variant, stream, AssumptionCode.SOURCE_LIMIT, reason)
-
-
-def loose_reverse_paths(variant: LoadedVariant, plan: Plan, names: Names) -> Iterator[Assumption]:
-    """Yield an assumption for each loose reverse path filter that would drop the packets of another host.
-
-    Labs and the model treat loose mode as no filter, which is exact as long as the node has a route.
-    """
-    for name, node in variant.scenario.network.nodes.items():
-        if node.rp_filter != _LOOSE:
-            continue
-        hosts = [plan.host(member) for member in names.several.get(name, (name,))]
-        hosts = [host for host in hosts if host.lacks_default_route]
-        routes = Routes(plan.hosts, plan.switches, plan.links)
-        if any(routes.lacks_route(host, other) for host in hosts for other in plan.hosts):
-            where = variant.where(("network", "nodes", name, "rp_filter"), key=True)
-            reason = (
-                "a loose reverse path filter is not applied, but it would drop packets from the hosts to "
-                f'which {name} has no route; set it with a "linux" sysctl command instead'
-            )
-            yield AssumptionCode.HOST_SETTING.assumption(file=str(where.file), line=where.line, reason=reason)
 
 
 def _at_traffic(variant: LoadedVariant, stream: PlanStream, code: AssumptionCode, reason: str) -> Assumption:

@@ -9,14 +9,11 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.plan.firewall_assumptions import unloadable_rules
 from multicast_harness._internal.plan.neighbour_assumptions import neighbour_assumptions
 from multicast_harness._internal.plan.resolve.names import Names
-from multicast_harness._internal.plan.router_assumptions import router_assumptions
-from multicast_harness._internal.plan.socket_assumptions import (
-    loose_reverse_paths,
-    raised_source_limits,
-    shared_memberships,
-)
+from multicast_harness._internal.plan.router_assumptions import loose_reverse_paths, router_assumptions
+from multicast_harness._internal.plan.socket_assumptions import raised_source_limits, shared_memberships
 from multicast_harness._internal.plan.types.conditional import AssumptionCondition, ConditionalAssumption
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import End, ExpectCluster, ExpectFound, ExpectReport, Plan
@@ -66,6 +63,7 @@ def with_assumptions(
         *raised_source_limits(variant, plan, _evaluated_traffic(plan)),
         *loose_reverse_paths(variant, plan, names),
         *router_assumptions(plan),
+        *unloadable_rules(plan),
         *_bonds(plan),
         *neighbour_assumptions(plan),
         *unverified_defaults(variant, names, plan),

@@ -74,6 +74,8 @@ class Selector:
                 return self._uses_default(item, evaluated)
             if item.condition in _NEIGHBOUR_CONDITIONS:
                 return self._depends_on_neighbours(item, expectation)
+            if item.condition is AssumptionCondition.PREDICTED and not item.subjects:
+                return self._is_predicted
             return (
                 tool is not None
                 and tool.name in item.subjects

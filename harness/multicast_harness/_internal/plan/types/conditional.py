@@ -57,7 +57,7 @@ class ConditionalAssumption:
 
     For the condition ``DEFAULT_USED``, ``subjects`` lists the switches that use the vendor profile's value of
     ``setting`` for ``protocol``. For the other conditions, ``subjects`` contains the names of the scenario's
-    traffic entries.
+    traffic entries. An assumption with the condition ``PREDICTED`` and no subjects concerns all traffic.
     """
 
     assumption: Assumption

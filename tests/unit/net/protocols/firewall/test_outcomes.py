@@ -6,10 +6,12 @@ from ipaddress import ip_address
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
+from multicast_harness._internal.net.protocols.firewall.frames import udp_packet
 from multicast_harness._internal.net.protocols.firewall.host import HostFirewall, problems
-from multicast_harness._internal.net.protocols.firewall.outcomes import outcome
+from multicast_harness._internal.net.protocols.firewall.outcomes import FlowContext, exact_verdict, outcome
 from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
 from multicast_harness._internal.net.protocols.firewall.pasted import iptables_ruleset, nft_ruleset
+from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
 
 QUERY = Packet(
     protocol=2, source=ip_address("10.0.0.9"), destination=ip_address("224.0.0.1"), message_type=0x11, size=32
@@ -124,3 +126,24 @@ def test_unsupported_match_makes_outcome_unknown_only_if_decisive(rules, passes)
 def test_nft_rules_determine_outcome(rule, passes):
     text = f"table inet f {{\nchain c {{\ntype filter hook input priority 0; policy drop;\n{rule}\n}}\n}}\n"
     assert outcome(nft_ruleset(text), QUERY).passes is passes
+
+
+@pytest.mark.parametrize(
+    "target",
+    ["SNAT --to-source 10.0.0.7-10.0.0.9", "SNAT --random --to-source 10.0.0.7", "NETMAP --to 10.1.0.0/24"],
+)
+def test_only_masquerading_leaves_the_source_of_own_packets_unchanged(target):
+    def verdict(action):
+        ruleset = iptables_ruleset("iptables", ["*nat", f"-A POSTROUTING -j {action}", "COMMIT"])
+        return exact_verdict(ruleset, QUERY, Direction.OUT, FlowContext())
+
+    assert verdict("MASQUERADE").passes
+    with pytest.raises(UnsupportedRuleError):
+        verdict(target)
+
+
+def test_input_chain_of_a_router_sees_the_reassembled_datagram():
+    ruleset = iptables_ruleset("iptables", ["-P INPUT DROP", "-A INPUT -p udp --dport 5405 -j ACCEPT"])
+    packet = udp_packet(DATAGRAM.source, DATAGRAM.destination, 5405, 1, (1500, 548))
+    assert packet.fragments
+    assert exact_verdict(ruleset, packet, Direction.IN, FlowContext()).passes

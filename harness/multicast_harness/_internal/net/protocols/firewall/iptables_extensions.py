@@ -128,6 +128,7 @@ class Target:
 
 USER_CHAIN = Target(action=Action.JUMP, options={})
 _TRANSLATION = Target(effect=Effect.TRANSLATES, tables=frozenset({"nat"}))
+_MANGLE, _RAW = frozenset({"mangle"}), frozenset({"raw"})
 _LOG_OPTIONS = "log-level= log-prefix= log-tcp-sequence log-tcp-options log-ip-options log-uid log-macdecode"
 TARGETS = {
     "ACCEPT": Target(action=Action.ACCEPT, options={}),
@@ -142,16 +143,18 @@ TARGETS = {
     "ULOG": Target(action=Action.NOTHING),
     "AUDIT": Target(action=Action.NOTHING, options=_options("type=")),
     "TRACE": Target(action=Action.NOTHING, options={}),
-    "NOTRACK": Target(action=Action.NO_TRACKING, options={}),
-    "CT": Target(),
+    "NOTRACK": Target(action=Action.NO_TRACKING, options={}, tables=_RAW),
+    "CT": Target(tables=_RAW),
     "SET": Target(effect=Effect.RECORDS),
     **dict.fromkeys(("MARK", "CONNMARK", "HMARK"), Target(fields=frozenset({Field.MARK}))),
-    **dict.fromkeys(("DSCP", "TOS"), Target(fields=frozenset({Field.DSCP}))),
-    **dict.fromkeys(("TTL", "HL"), Target(fields=frozenset({Field.HOPS}))),
+    **dict.fromkeys(("DSCP", "TOS"), Target(fields=frozenset({Field.DSCP}), tables=_MANGLE)),
+    **dict.fromkeys(("TTL", "HL"), Target(fields=frozenset({Field.HOPS}), tables=_MANGLE)),
     **dict.fromkeys(("DNPT", "SNPT"), Target(fields=frozenset({Field.SOURCE, Field.DESTINATION}))),
     **dict.fromkeys(("DNAT", "SNAT", "MASQUERADE", "NETMAP", "REDIRECT"), _TRANSLATION),
-    **dict.fromkeys(("NFQUEUE", "QUEUE", "CLUSTERIP", "SYNPROXY", "TPROXY"), Target(effect=Effect.DECIDES)),
-    **dict.fromkeys(("CHECKSUM", "CLASSIFY", "CONNSECMARK", "ECN", "IDLETIMER", "LED"), Target()),
+    **dict.fromkeys(("NFQUEUE", "QUEUE", "CLUSTERIP", "SYNPROXY"), Target(effect=Effect.DECIDES)),
+    "TPROXY": Target(effect=Effect.DECIDES, tables=_MANGLE),
+    "CHECKSUM": Target(tables=_MANGLE),
+    **dict.fromkeys(("CLASSIFY", "CONNSECMARK", "ECN", "IDLETIMER", "LED"), Target()),
     **dict.fromkeys(("RATEEST", "SECMARK", "TCPMSS", "TCPOPTSTRIP", "TEE"), Target()),
 }
 

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from multicast_harness._internal.net.protocols.firewall import iptables
 from multicast_harness._internal.net.protocols.firewall.nft import Nft
 from multicast_harness._internal.net.protocols.firewall.nft_statements import expand_variables
+from multicast_harness._internal.net.protocols.firewall.placement import misplaced_rules
 from multicast_harness._internal.net.protocols.firewall.rules import (
     IP_FAMILIES,
     Ruleset,
@@ -25,8 +26,18 @@ def load_ruleset(commands: Sequence[Command]) -> tuple[Ruleset, tuple[str, ...]]
 
     Also return an error message for each command that could not be applied.
     """
-    tables, problems = _load_tables(commands)
+    tables, problems, _ = _load_tables(commands)
     return Ruleset(tables), problems
+
+
+def load_doubts(commands: Sequence[Command]) -> tuple[str, ...]:
+    """Return the reasons why the real tools may reject commands that ``load_ruleset`` accepts."""
+    tables, _, nft = _load_tables(commands)
+    doubts = list(nft.doubts)
+    for chains in tables.values():
+        for chain in chains.values():
+            doubts += (f'{rule.problem} in "{rule.text}"' for rule in chain.rules if rule.problem)
+    return tuple(dict.fromkeys(doubts))
 
 
 def filters_link_layer(commands: Sequence[Command]) -> bool:
@@ -34,7 +45,7 @@ def filters_link_layer(commands: Sequence[Command]) -> bool:
     return any(_link_layer_filters(_load_tables(commands)[0]))
 
 
-def _load_tables(commands: Sequence[Command]) -> tuple[Tables, tuple[str, ...]]:
+def _load_tables(commands: Sequence[Command]) -> tuple[Tables, tuple[str, ...], Nft]:
     tables: Tables = {}
     found: dict[str, None] = {}
     nft = Nft(tables)
@@ -53,7 +64,9 @@ def _load_tables(commands: Sequence[Command]) -> tuple[Tables, tuple[str, ...]]:
     found |= dict.fromkeys(_link_layer_filters(tables))
     for rule in loops(tables):
         found[f'cannot apply "{rule.text}": the jump creates a loop'] = None
-    return tables, tuple(found)
+    for rule, reason in misplaced_rules(tables):
+        found[f'cannot apply "{rule.text}": {reason}'] = None
+    return tables, tuple(found), nft
 
 
 def _link_layer_filters(tables: Tables) -> Iterator[str]:

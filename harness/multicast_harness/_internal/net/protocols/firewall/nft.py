@@ -20,6 +20,7 @@ from multicast_harness._internal.net.protocols.firewall.nft_statements import (
     unquoted,
 )
 from multicast_harness._internal.net.protocols.firewall.rules import (
+    CONNTRACK_PRIORITY,
     IP_HOOKS,
     Chain,
     Tables,
@@ -28,6 +29,8 @@ from multicast_harness._internal.net.protocols.firewall.rules import (
 
 _PRIORITIES = {"raw": -300, "mangle": -150, "dstnat": -100, "filter": 0, "security": 50, "srcnat": 100}
 _BRIDGE_PRIORITIES = {"dstnat": -300, "filter": -200, "out": 100, "srcnat": 300}
+_NAT_PRIORITY_HOOKS = {"dstnat": ("prerouting", "output"), "srcnat": ("postrouting", "input")}
+"""The hooks in which a priority name is valid. The second hook requires nft 1.0.9."""
 _PRIORITY = re.compile(r"(?:(?P<name>[a-z]+)(?P<offset>[+-]\d{1,9})?|(?P<number>-?\d{1,10}))")
 _DEVICE_HOOKS = ("ingress", "egress")
 _HOOKS_BY_TYPE = {
@@ -48,6 +51,8 @@ class Nft:
         self._sets: Sets = {}
         self._texts: dict[str, tuple[Statement, ...]] = {}
         self._dormant: set[tuple[str, str]] = set()
+        self.doubts: list[str] = []
+        """The reasons why nft, or some of its releases, may reject statements that were applied."""
 
     def gather(self, texts: Sequence[str]) -> None:
         """Parse all nft scripts of a host and collect the named sets that they define.
@@ -127,6 +132,10 @@ class Nft:
 
         Raises UnsupportedRuleError if the statement is invalid or unsupported.
         """
+        if one.problem:
+            self.doubts.append(f'{one.problem} in "{one.text}"')
+        if one.verb == "destroy":
+            self.doubts.append(f'"{one.text}" is not valid in nft 1.0.6')
         if one.kind == "ruleset":
             self._flush_ruleset(one)
         elif one.kind == "table":
@@ -210,6 +219,8 @@ class Nft:
                 case ["type", kind, "hook", hook, *rest] if hook in _HOOKS_BY_TYPE.get(kind, ()):
                     self._attach(chain, hook, rest, statement)
                     chain.translates = kind == "nat"
+                    if chain.translates and chain.priority <= CONNTRACK_PRIORITY:
+                        raise _invalid(statement, "the priority of a nat chain must be above -200")
                 case ["policy", ("accept" | "drop") as policy]:
                     chain.accepts = policy == "accept"
                     chain.policy_line = statement.policy_line
@@ -229,7 +240,7 @@ class Nft:
         devices = tuple(unquoted(word) for word in words[1:start] if word not in "={,}")
         if bool(start) != (hook in _DEVICE_HOOKS) or (start and words[0] not in ("device", "devices")):
             raise _unsupported(join_tokens(words), statement)
-        priority = _priority(words[start + 1 :], statement)
+        priority = self._priority(words[start + 1 :], hook, statement)
         if chain.hook and (chain.hook, chain.priority) != (hook, priority):
             raise _invalid(statement, f"chain {chain.name} already has another hook or priority")
         if not chain.hook:
@@ -237,6 +248,21 @@ class Nft:
                 bool(other.hook) for some in self._tables.values() for other in some.values()
             )
         chain.hook, chain.priority, chain.devices = hook, priority, devices
+
+    def _priority(self, words: list[str], hook: str, statement: Statement) -> int:
+        names = _BRIDGE_PRIORITIES if statement.family == "bridge" else _PRIORITIES
+        match = _PRIORITY.fullmatch("".join(words))
+        if match is None or (match["name"] and match["name"] not in names):
+            raise _unsupported(f"priority {join_tokens(words)}", statement)
+        if match["number"]:
+            return int(match["number"])
+        name = match["name"]
+        hooks = _NAT_PRIORITY_HOOKS.get(name, (hook,))
+        if hook not in hooks:
+            raise _invalid(statement, f"the priority {name} is not valid in the {hook} hook")
+        if hook != hooks[0]:
+            self.doubts.append(f'"priority {name}" in the {hook} hook requires nft 1.0.9')
+        return names[name] + int(match["offset"] or 0)
 
     def _rule(self, statement: Statement) -> None:
         chain, words = self._find(statement), list(statement.words)
@@ -267,11 +293,3 @@ def _unsupported(word: str, statement: Statement) -> UnsupportedRuleError:
 
 def _invalid(statement: Statement, problem: str) -> UnsupportedRuleError:
     return UnsupportedRuleError(f'cannot apply "{statement.text}": {problem}')
-
-
-def _priority(words: list[str], statement: Statement) -> int:
-    names = _BRIDGE_PRIORITIES if statement.family == "bridge" else _PRIORITIES
-    match = _PRIORITY.fullmatch("".join(words))
-    if match is None or (match["name"] and match["name"] not in names):
-        raise _unsupported(f"priority {join_tokens(words)}", statement)
-    return int(match["number"]) if match["number"] else names[match["name"]] + int(match["offset"] or 0)

@@ -249,7 +249,15 @@ class _RuleReader:
         else:
             self._expression()
 
+    def _check_reference(self, name: str) -> None:
+        """Record a problem if a statement refers to a named object that its table does not contain."""
+        name = unquoted(name).removeprefix("@")
+        if (self._statement.family, self._statement.table, name) not in self._sets:
+            self._problem = self._problem or f"{name} does not exist"
+
     def _apply_phrase(self, kind: str, words: list[str]) -> None:
+        if words[1:2] == ["name"] or (kind in ("record", "offload") and words[0] != "meter"):
+            self._check_reference(words[-1])
         if kind == "remark":
             self._remarks += words[:1] if "packets" in words[1:2] else words
             if words[0] == "log" and "prefix" in words[:-1]:

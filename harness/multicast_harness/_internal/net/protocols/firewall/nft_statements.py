@@ -27,6 +27,11 @@ _KINDS = frozenset({"table", "chain", "rule", "set", "map", "element", "ruleset"
 _OBJECTS = frozenset({"counter", "quota", "limit", "ct", "flowtable", "secmark", "synproxy"})
 """The other types of named object that an nft table can contain."""
 _CHAIN_PROPERTIES = frozenset({"type", "policy", "comment", "flags", "device", "devices"})
+_KEYWORDS = frozenset(
+    {"accept", "drop", "log", "counter", "limit", "mark", "set", "map", "ip", "tcp", "udp", "icmp", "igmp"}
+    | {"snat", "dnat", "masquerade", "redirect"}
+)
+"""The keywords that are likely to be chosen as the name of a chain."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -46,6 +51,8 @@ class Statement:
     text: str = ""
     line: int = 0
     policy_line: int = 0
+    problem: str = ""
+    """The reason why nft may reject a command that could be parsed."""
 
 
 class Expansion(NamedTuple):
@@ -240,6 +247,8 @@ class _Reader:
     def _object(self, place: Statement, rules: list[Statement]) -> Iterator[Statement]:
         """Parse the name and the body of a chain, a set, a rule or another object."""
         place = replace(place, name=unquoted(self._next()))
+        if place.kind == "chain" and (place.name in _KEYWORDS or place.name[:1].isdigit()):
+            place = replace(place, problem=f'"{place.name}" is not a valid name')
         if place.kind == "chain" and self._peek() == "{":
             yield self._chain(place, rules)
             return
@@ -251,6 +260,8 @@ class _Reader:
         properties: list[str] = []
         for line in self._members():
             words = self._until_end()
+            if self._peek() == "}":
+                place = replace(place, problem='a semicolon or a line break is missing before "}"')
             if words[0] == "policy":
                 place = replace(place, policy_line=line)
             if words[0] in _CHAIN_PROPERTIES:

@@ -7,7 +7,7 @@ rejects rules that it cannot evaluate.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator
 from dataclasses import dataclass
 
 from multicast_harness._internal.net.protocols.firewall.conditions import (
@@ -102,19 +102,27 @@ def exact_verdict(
 
     Raises UnsupportedRuleError if an unsupported rule may act on the packet, and TooManyRulesError.
     """
-    # Connection tracking reassembles the fragments. Otherwise, each fragment must pass by itself.
-    fragments: Sequence[int | None] = (None,)
-    if packet.fragments and not ruleset.uses_conntrack(packet.version):
-        fragments = range(len(packet.fragments))
-    for fragment in fragments:
-        for result in chain_results(ruleset, packet, direction, context, fragment):
-            rule = result.unsupported
-            if rule is not None and not (direction is Direction.OUT and _masquerades(rule, result)):
-                part = f'"{rule.unsupported[0]}" in ' if rule.unsupported else ""
-                raise UnsupportedRuleError(f'cannot evaluate {part}"{rule.text}"')
-            if result.drop is not None:
-                return FirewallVerdict(passes=False, by=result.drop.text, rule=result.drop)
+    if context.routed_to:
+        results = _routed_results(ruleset, packet, context)
+    else:
+        results = ruleset.local_results(direction, packet, context.own, context)
+    for result in results:
+        rule = result.unsupported
+        if rule is not None and not (direction is Direction.OUT and _masquerades(rule, result)):
+            part = f'"{rule.unsupported[0]}" in ' if rule.unsupported else ""
+            raise UnsupportedRuleError(f'cannot evaluate {part}"{rule.text}"')
+        if result.drop is not None:
+            return FirewallVerdict(passes=False, by=result.drop.text, rule=result.drop)
     return FirewallVerdict(passes=True)
+
+
+def _routed_results(ruleset: Ruleset, packet: Packet, context: FlowContext) -> Iterator[ChainResult]:
+    # Connection tracking reassembles the fragments. Otherwise, each fragment must pass by itself.
+    if not packet.fragments or ruleset.uses_conntrack(packet.version):
+        yield from chain_results(ruleset, packet, Direction.IN, context)
+        return
+    for fragment in range(len(packet.fragments)):
+        yield from chain_results(ruleset, packet, Direction.IN, context, fragment)
 
 
 def _masquerades(rule: FirewallRule, result: ChainResult) -> bool:
@@ -122,7 +130,7 @@ def _masquerades(rule: FirewallRule, result: ChainResult) -> bool:
     action = rule.unknown_action
     if action is None or action.effect is not Effect.TRANSLATES or rule.unknown_matches:
         return False
-    return result.chain.hook == "postrouting" and not action.source
+    return result.chain.hook == "postrouting" and action.name in {"masquerade", "-j MASQUERADE"}
 
 
 def matched_interfaces_and_sources(

@@ -15,6 +15,7 @@ from multicast_harness._internal.net.protocols.firewall.iptables_options import 
 from multicast_harness._internal.net.protocols.firewall.nft import Nft
 from multicast_harness._internal.net.protocols.firewall.nft_sets import with_definitions
 from multicast_harness._internal.net.protocols.firewall.nft_statements import Statement
+from multicast_harness._internal.net.protocols.firewall.placement import misplaced_rules
 from multicast_harness._internal.net.protocols.firewall.rules import (
     Action,
     Chain,
@@ -65,6 +66,7 @@ def parse_rules(tool: str, lines: Iterable[str]) -> ParsedRules:
             if id(rule) in in_loop:
                 chain.rules[index] = _placeholder(rule.text, rule.line, "the jump creates a loop")
         parsed.problems.extend(Problem(rule.line, rule.problem) for rule in chain.rules if rule.problem)
+    parsed.problems.extend(Problem(rule.line, reason) for rule, reason in misplaced_rules(parsed.tables))
     return parsed._replace(problems=list(dict.fromkeys(parsed.problems)))
 
 

@@ -33,7 +33,7 @@ from multicast_harness._internal.net.protocols.firewall.packet import (
 )
 from multicast_harness._internal.net.protocols.firewall.packet_state import FlowContext, IpSet, PacketState
 
-_CONNTRACK_PRIORITY = -200
+CONNTRACK_PRIORITY = -200
 """The hook priority of connection tracking (NF_IP_PRI_CONNTRACK)."""
 _FIRST_HOOKS = ("prerouting", "output")
 MAX_RULES = 200_000
@@ -209,7 +209,7 @@ class Chain:
     @property
     def precedes_conntrack(self) -> bool:
         """Whether this base chain runs before connection tracking, and therefore sees no connection state."""
-        return self.hook in _FIRST_HOOKS and self.priority <= _CONNTRACK_PRIORITY
+        return self.hook in _FIRST_HOOKS and self.priority <= CONNTRACK_PRIORITY
 
     @property
     def policy(self) -> FirewallRule:
@@ -305,24 +305,34 @@ class Ruleset:
 
         The traffic is assumed to stay below all rate limits. Raises TooManyRulesError.
         """
-        whole, by, doubt = PacketState(direction, packet, own), "", None
+        by, doubt = "", None
+        context = replace(_BELOW_LIMITS, sets=sets) if sets else _BELOW_LIMITS
+        for result in self.local_results(direction, packet, own, context):
+            if result.accept is not None:
+                by = result.accept.text or by
+                doubt = doubt or result.drop
+            elif result.drop is not None:
+                return FirewallVerdict(passes=False, by=result.drop.text, rule=result.drop)
+        return FirewallVerdict(passes=True, by=by, is_certain=doubt is None, rule=doubt)
+
+    def local_results(
+        self, direction: Direction, packet: Packet, own: Sequence[OwnAddress], context: FlowContext
+    ) -> Iterator[ChainResult]:
+        """Yield the result of each base chain for a packet that the host itself receives or sends.
+
+        A hook that precedes reassembly has a result for each fragment. Raises TooManyRulesError.
+        """
+        whole, walk = PacketState(direction, packet, own), PacketWalk(context)
         pieces = tuple(whole.fragment(number) for number in range(len(packet.fragments)))
-        walk = PacketWalk(replace(_BELOW_LIMITS, sets=sets) if sets else _BELOW_LIMITS)
         for hook in HOOKS[direction]:
             in_pieces = (
                 pieces and hook in _SEE_FRAGMENTS[packet.version] and not self._uses_conntrack[packet.version]
             )
             for passage in pieces if in_pieces else (whole,):
                 for chain, chains in self._bases[packet.version, hook]:
-                    result = walk.pass_base(passage, chain, chains, self._table_keys[id(chains)])
-                    if result.accept is not None:
-                        by = result.accept.text or by
-                        doubt = doubt or result.drop
-                    elif result.drop is not None:
-                        return FirewallVerdict(passes=False, by=result.drop.text, rule=result.drop)
+                    yield walk.pass_base(passage, chain, chains, self._table_keys[id(chains)])
             if in_pieces:
                 whole.reassemble(pieces[0])
-        return FirewallVerdict(passes=True, by=by, is_certain=doubt is None, rule=doubt)
 
     def base_chains(self, version: int, hook: str) -> tuple[tuple[Chain, dict[str, Chain]], ...]:
         """Return the base chains of a netfilter hook in evaluation order.
@@ -360,7 +370,7 @@ class Ruleset:
 
         for (version, hook), bases in self._bases.items():
             for chain, chains in bases if hook in hooks and version in versions else ():
-                yield from _reachable(chain, chains, seen, applies)
+                yield from reachable_rules(chain, chains, seen, applies)
 
 
 class PacketWalk:
@@ -497,9 +507,10 @@ def _uses_conntrack(tables: Tables, families: frozenset[str]) -> bool:
     return False
 
 
-def _reachable(
+def reachable_rules(
     chain: Chain, chains: dict[str, Chain], seen: set[int], applies: Callable[[FirewallRule], bool]
 ) -> Iterator[FirewallRule]:
+    """Yield the rules that ``applies`` selects in a chain and in the chains to which those rules jump."""
     if id(chain) in seen:
         return
     seen.add(id(chain))
@@ -507,4 +518,4 @@ def _reachable(
         if applies(rule):
             yield rule
             if rule.action in (Action.JUMP, Action.GOTO) and rule.target in chains:
-                yield from _reachable(chains[rule.target], chains, seen, applies)
+                yield from reachable_rules(chains[rule.target], chains, seen, applies)

@@ -1,0 +1,64 @@
+"""The hooks in which the kernel accepts a statement, a match or a target.
+
+The kernel checks a rule against every base chain that can reach it. If one check fails, it rejects the whole
+transaction, so none of the rules of an nft script or of iptables-restore are loaded.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from multicast_harness._internal.net.protocols.firewall.rules import (
+    IP_HOOKS,
+    Chain,
+    Effect,
+    FirewallRule,
+    Tables,
+    reachable_rules,
+)
+
+_INCOMING = ("prerouting", "input", "forward")
+_ROUTED = ("forward", "output", "postrouting")
+_HOOKS = {
+    **dict.fromkeys(("masquerade", "-j MASQUERADE"), ("postrouting",)),
+    **dict.fromkeys(("snat", "-j SNAT"), ("input", "postrouting")),
+    **dict.fromkeys(("dnat", "redirect", "-j DNAT", "-j REDIRECT"), ("prerouting", "output")),
+    **dict.fromkeys(("tproxy", "-j TPROXY", "-m rpfilter"), ("prerouting",)),
+    **dict.fromkeys(("synproxy", "-j SYNPROXY"), ("input", "forward")),
+    **dict.fromkeys(("rt mtu", "--clamp-mss-to-pmtu"), _ROUTED),
+    "reject": (*_INCOMING, "output"),
+    "fwd": (),
+    "-m mac": _INCOMING,
+    "-m owner": ("output", "postrouting"),
+}
+
+
+def misplaced_rules(tables: Tables) -> Iterator[tuple[FirewallRule, str]]:
+    """Yield each rule that is not valid in a base chain that can reach it, with the reason."""
+    for chains in tables.values():
+        for base in chains.values():
+            if base.hook not in IP_HOOKS:
+                continue
+            for rule in reachable_rules(base, chains, set(), lambda _: True):
+                if reason := _find_conflict(rule, base):
+                    yield rule, reason
+
+
+def _find_conflict(rule: FirewallRule, base: Chain) -> str:
+    if rule.effect is Effect.TRANSLATES and not base.translates:
+        return "address translation requires a chain of the type nat"
+    for name in _features(rule):
+        if base.hook not in _HOOKS.get(name, IP_HOOKS):
+            return f'"{name}" is not valid in the {base.hook} hook'
+    return ""
+
+
+def _features(rule: FirewallRule) -> Iterator[str]:
+    yield from rule.unsupported
+    if "reject" in rule.remarks:
+        yield "reject"
+    tokens = () if rule.unknown_action is None else rule.unknown_action.tokens
+    if "--clamp-mss-to-pmtu" in tokens:
+        yield "--clamp-mss-to-pmtu"
+    if tokens[-2:] == ("rt", "mtu"):
+        yield "rt mtu"

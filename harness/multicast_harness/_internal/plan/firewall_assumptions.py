@@ -1,0 +1,48 @@
+"""Assumptions about firewall rules that the model applies, although the real tools may reject them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from functools import lru_cache
+
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.name_matching import format_names
+from multicast_harness._internal.plan.types.conditional import AssumptionCondition, ConditionalAssumption
+from multicast_harness._internal.plan.types.model import FirewallCommand, Plan
+from multicast_harness._internal.secrets import redact
+
+
+def unloadable_rules(plan: Plan) -> Iterator[ConditionalAssumption]:
+    """Yield an assumption for each reason why a host's rules may fail to load.
+
+    The assumptions apply only to predictions, because a lab loads the rules with the real tools.
+    """
+    hosts_by_doubt: dict[str, dict[str, None]] = {}
+    for host, commands in _command_sequences(plan):
+        for doubt in _find_doubts(commands):
+            hosts_by_doubt.setdefault(doubt, {})[host] = None
+    for doubt, hosts in hosts_by_doubt.items():
+        reason = f"the firewall rules of {format_names(list(hosts))} are assumed to load, but {redact(doubt)}"
+        yield ConditionalAssumption(
+            assumption=AssumptionCode.RULES_NOT_LOADED.assumption(file=str(plan.file), reason=reason),
+            condition=AssumptionCondition.PREDICTED,
+            subjects=(),
+        )
+
+
+def _command_sequences(plan: Plan) -> Iterator[tuple[str, tuple[FirewallCommand, ...]]]:
+    for host in plan.hosts:
+        if host.firewall:
+            yield host.owner, host.firewall
+    for name in plan.linux_hosts:
+        from multicast_harness._internal.plan.router_rules import command_histories, firewall_commands  # noqa: PLC0415  most plans have no commands
+
+        for _, commands in command_histories(plan, name):
+            yield name, firewall_commands(commands)
+
+
+@lru_cache(maxsize=64)
+def _find_doubts(commands: tuple[FirewallCommand, ...]) -> tuple[str, ...]:
+    from multicast_harness._internal.net.protocols.firewall.loading import load_doubts  # noqa: PLC0415  most plans have no rules
+
+    return load_doubts(commands)
