@@ -4,10 +4,11 @@ import re
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.analysis.explanation import lines
+from multicast_harness._internal.analysis.explanation import explain, lines
 from multicast_harness._internal.analysis.verdicts.judge import judge
 from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.plan.build import build_all
+from predicted import history_of, plan_of
 
 SCENARIOS = Path(__file__).parents[2] / "scenarios"
 
@@ -41,3 +42,22 @@ def test_a_silent_querier_is_traced_to_its_vlan_interface():
     assert re.search(
         r"interface of VLAN 40 on alder is down.*yaml:\d+", first_failure("vlans/svi-down").cause
     )
+
+
+def test_port_name_at_the_start_of_a_sentence_keeps_its_case(tmp_path):
+    plan = plan_of(
+        tmp_path,
+        """\
+        scenario: Two ports in different VLANs
+        source: a test
+        duration: 5s
+        network:
+          switches: {olt: {profile: class-d, vlans: {1: {}, 2: {}}, ports: {pon: {vlan: 2}, up: {}}}}
+          nodes: {a: {on: "olt:up"}, b: {on: "olt:pon"}}
+        traffic: {data: {group: 239.1.1.1}}
+        expect: [{deliver: data, result: all}]
+        """,
+    )
+    words = explain(history_of(plan), plan.streams[0], "a", "b", 1.0).summary.split()
+    assert "pon" in words
+    assert "Pon" not in words

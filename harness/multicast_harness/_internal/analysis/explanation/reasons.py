@@ -109,13 +109,13 @@ def cause_of_drop(scene: NetworkState, decision: str, reasons: Sequence[Evidence
 
 
 def sentences(scene: NetworkState, *clauses: str) -> str:
-    """Join the non-empty clauses as sentences. A device name or address at the start is not capitalised."""
+    """Join the non-empty clauses as sentences. A name or an address at the start is not capitalised."""
     return " ".join(_sentence(scene, clause) for clause in dict.fromkeys(clauses) if clause)
 
 
 def _sentence(scene: NetworkState, clause: str) -> str:
     word = clause.partition(" ")[0]
-    if word.isalpha() and word not in scene.device_names:
+    if word.isalpha() and word not in scene.device_names and word not in scene.plan.port_names:
         clause = clause[0].upper() + clause[1:]
     return clause if clause.endswith(".") else f"{clause}."
 

@@ -41,10 +41,11 @@ def inspected_streams(plan: Plan) -> list[PlanStream]:
 def inspected_hosts(plan: Plan) -> list[str]:
     """Return the hosts that have commands or programs, and that may send, route or receive a stream."""
     configured = dict.fromkeys((*plan.linux_hosts, *(program.host for program in plan.programs)))
-    involved: set[str] = set()
-    for stream in inspected_streams(plan) if configured else ():
-        involved.update(
-            plan.host(name).owner for name in (*stream.senders, *stream.receivers, *stream.watchers)
-        )
-        involved.update(host.node for host in plan.hosts)
+    streams = inspected_streams(plan)
+    if not configured or not streams:
+        return []
+    involved = {host.node for host in plan.hosts}
+    for stream in streams:
+        for name in (*stream.senders, *stream.receivers, *stream.watchers):
+            involved.add(plan.host(name).owner)
     return [host for host in configured if host in involved]

@@ -28,7 +28,9 @@ def diagnose_hosts(history: History, folder: Path, inspector: HostInspector) -> 
         # The kernel of a router for which the lab forwards has no multicast routes, and applies no rules.
         if state_file(folder, host).exists() and host not in history.userspace_routers:
             by_host[host] = {}
-    for stream in inspected_streams(plan) if by_host else ():
+    if not by_host:
+        return
+    for stream in inspected_streams(plan):
         for passage in unexplained_passages(history, stream):
             if passage.host in by_host:
                 by_host[passage.host][passage.key] = passage

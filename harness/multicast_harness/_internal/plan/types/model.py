@@ -429,6 +429,11 @@ class Plan:
         """Return the configured name of a device's port, or ``port`` unchanged if no name is configured."""
         return self._labels.get((device, port), port)
 
+    @cached_property
+    def port_names(self) -> frozenset[str]:
+        """The configured names of the switches' ports, including the disconnected ports."""
+        return frozenset((*self._labels.values(), *(fault.port for fault in self.disconnections)))
+
     def stream(self, number: int) -> PlanStream:
         """Return the stream with the given number, which is the number carried in its datagrams.
 

@@ -35,7 +35,7 @@ def with_opening(story: RunTimeline, history: History) -> RunTimeline:
     if failed is None and explained is not None and explained.explanation is not None:
         story = replace(story, wrong=explained.explanation)
     impact, cause = _impact_and_cause(story, failed, outage, explained)
-    names = {lane.name for lane in story.lanes}
+    names = {lane.name for lane in story.lanes} | history.plan.port_names
     summary = Summary(
         impact=join_sentences(impact, names),
         cause=join_sentences(cause, names),
