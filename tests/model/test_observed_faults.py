@@ -84,7 +84,7 @@ def write_archive(folder, host, texts):
 
 
 def faults(*paths):
-    return [item.reason for item in read_inputs(paths, "").assumptions if item.kind == "observed-fault"]
+    return [item.reason for item in read_inputs(paths).assumptions if item.kind == "observed-fault"]
 
 
 @pytest.mark.parametrize(

@@ -134,16 +134,16 @@ def test_knet_traffic_is_an_established_connection(tmp_path, rules, is_lost):
 
 def test_a_status_next_to_a_configuration_is_an_observed_fault(tmp_path):
     text = f"root@n3:~# pvecm status\n{status(3, (3,))}root@n3:~# cat /etc/corosync/corosync.conf\n{CONF}"
-    found = read_inputs([write(tmp_path, {"n3.txt": text})], "")
+    found = read_inputs([write(tmp_path, {"n3.txt": text})])
     assert "observed-fault" in {item.kind for item in found.assumptions}
 
 
 def test_text_may_follow_only_a_pasted_corosync_conf(tmp_path):
     post = f"Hello,\n[CODE]root@n1:~# cat /etc/corosync/corosync.conf\n{CONF}[/CODE]\nThanks!\n"
     write(tmp_path, {"post.txt": post, "corosync.conf": f"{CONF}Thanks!\n"})
-    assert len(read_inputs([str(tmp_path / "post.txt")], "").cluster.nodes) == 3
+    assert len(read_inputs([str(tmp_path / "post.txt")]).cluster.nodes) == 3
     with pytest.raises(HarnessError):
-        read_inputs([str(tmp_path / "corosync.conf")], "")
+        read_inputs([str(tmp_path / "corosync.conf")])
 
 
 def test_an_include_line_is_only_an_assumption_in_a_healthy_cluster(tmp_path):

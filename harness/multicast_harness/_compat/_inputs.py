@@ -14,6 +14,7 @@ from multicast_harness._internal.ingest.draft.evidence import Evidence
 from multicast_harness._internal.ingest.file_parser import FileStatus
 from multicast_harness._internal.ingest.load import Site, site_of
 from multicast_harness._internal.site.cluster import ClusterConfig
+from multicast_harness._internal.site_options import SiteOptions
 
 
 @dataclass(slots=True, kw_only=True)
@@ -51,19 +52,19 @@ STDIN = bundles.STDIN
 
 def parse_input_file(found: ParsedInputs, name: str, platform: str) -> None:
     """Parse one file, folder or archive and add its contents to ``found``."""
-    _add_site(found, site_of(open_inputs((name,)), platform))
+    _add_site(found, site_of(open_inputs((name,)), SiteOptions(platform=platform)))
 
 
 def parse_inputs(inputs: Inputs, platform: str = "") -> ParsedInputs:
     """Parse the configuration files in the opened inputs. Raises InputFileError or ScenarioError."""
     found = ParsedInputs()
-    _add_site(found, site_of(inputs, platform))
+    _add_site(found, site_of(inputs, SiteOptions(platform=platform)))
     return found
 
 
 def parse_member(found: ParsedInputs, member: Member, platform: str) -> None:
     """Parse one input file and add its contents to ``found``."""
-    _add_site(found, site_of(Inputs(members=(member,)), platform))
+    _add_site(found, site_of(Inputs(members=(member,)), SiteOptions(platform=platform)))
 
 
 def take(found: ParsedInputs, name: str, platform: str) -> None:

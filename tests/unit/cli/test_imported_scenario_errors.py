@@ -20,7 +20,7 @@ def test_error_does_not_cite_the_deleted_temporary_file(tmp_path):
     (tmp_path / "sw1.cfg").write_text(SWITCH, encoding="utf-8")
     with (
         pytest.raises(ScenarioError) as raised,
-        scenario_argument((str(tmp_path / "sw1.cfg"),), None) as file,
+        scenario_argument((str(tmp_path / "sw1.cfg"),)) as file,
     ):
         raise ScenarioError((Problem(file=Path(file), line=3, column=8, message="unsupported rule"),))
     assert str(raised.value) == "imported scenario:3:8: unsupported rule"

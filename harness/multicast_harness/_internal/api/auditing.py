@@ -5,9 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 
 from multicast_harness._internal.api.scenarios import Source, variant_of
+from multicast_harness._internal.api.site_options import parse_site_options
 from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.plan.types.fencing import FencingKind
 from multicast_harness._internal.workflows.audit import run
 from multicast_harness._internal.workflows.audit.model import AuditResult
 from multicast_harness._internal.workflows.planned.origin import apply_to_origin
@@ -30,22 +29,20 @@ def audit(
     depends on any assumption is reported as unverified. After Ctrl-C, the function returns the partial
     result. Raises HarnessError.
     """
-    policies = [kind.value for kind in FencingKind]
-    if fencing is not None and fencing not in policies:
-        raise ArgumentError(
-            "fencing", f"unknown fencing policy {fencing!r}; use one of {', '.join(policies)}"
-        )
+    options = parse_site_options(fencing=fencing)
     variant = variant_of(scenario)
     result = run.audit(
         variant,
         cluster=cluster,
-        fencing=fencing,
+        fencing=options.fencing,
         max_pause_s=max_pause_s,
         pairs=pairs,
         batch=executor,
         on_progress=on_progress,
     )
-    changes = apply_to_origin([finding.remedy.change for finding in result.findings], variant.file)
+    changes = apply_to_origin(
+        [finding.remedy.change for finding in result.findings], variant, options.fencing
+    )
     findings = []
     for finding, change in zip(result.findings, changes, strict=True):
         findings.append(replace(finding, remedy=replace(finding.remedy, change=change)))

@@ -2,21 +2,21 @@
 
 from __future__ import annotations
 
-import os
 import re
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 
 from multicast_harness._internal.api.scenarios import FilePath
+from multicast_harness._internal.api.site_options import as_strings, parse_site_options
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.ingest.draft.measured_profiles import assign_profiles
 from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.plan.types.fencing import FencingKind
+from multicast_harness._internal.site_options import SiteOptions
 from multicast_harness._internal.workflows.change_check.check_result import CheckResult
 from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import read_snapshots
+from multicast_harness._internal.workflows.change_check.inputs.written_fix import with_stored_options
 from multicast_harness._internal.workflows.change_check.line_diff import Unverified
 from multicast_harness._internal.workflows.change_check.load_check import (
     check_loading,
@@ -57,6 +57,7 @@ def check_change(  # noqa: PLR0913  one parameter for each option
     lab: bool | None = None,
     alternatives: int = 0,
     profile: Sequence[FilePath] | FilePath = (),
+    platform: str = "",
     executor: Batch | None = None,
     on_progress: Callable[[str], None] = lambda _: None,
     on_inputs: Callable[[Sequence[Path]], None] = lambda _: None,
@@ -68,16 +69,15 @@ def check_change(  # noqa: PLR0913  one parameter for each option
     ``steps`` checks each intermediate state, and ``rollback`` lists the files that must undo the change.
 
     ``accept`` lists reviewed changes as ``FILE[:LINE[-LINE]]``, and ``accept_loss`` lists intended losses as
-    ``PORT``, ``DEVICE:PORT``, ``DEVICE:`` or ``vlan:LIST``. ``fencing`` is "proxmox", "pacemaker", "sbd" or
-    "none", and is guessed by default. Changed firewall rules are loaded with the installed tools in a
-    namespace, unless ``lab`` is False. If it is True, replicas also test unverified changes to collected
-    hosts. ``alternatives`` is the maximum number of combinations of unverified vendor defaults to simulate.
-    ``profile`` lists measured profiles as ``[SWITCH=]FILE``.
+    ``PORT``, ``DEVICE:PORT``, ``DEVICE:`` or ``vlan:LIST``. Changed firewall rules are loaded with the
+    installed tools in a namespace, unless ``lab`` is False. If it is True, replicas also test unverified
+    changes to collected hosts. ``alternatives`` is the maximum number of combinations of unverified vendor
+    defaults to simulate.
 
-    If the input has a corosync.conf, the cluster's needs are evaluated before and after the change. ``flows``
-    adds needs such as ``tcp:10.0.0.5:3260``, and ``ignore_needs`` names needs to leave out.
-    ``accept_degraded`` accepts a loss of redundancy. With ``require_healthy``, a fault that the change leaves
-    in place fails too.
+    ``platform``, ``profile``, ``fencing``, ``flows`` and ``ignore_needs`` are site options, which default to
+    those of a written fix. ``vlan`` restricts the check to one VLAN. Otherwise, if the input has a
+    corosync.conf, the cluster's needs are evaluated before and after the change. ``accept_degraded`` accepts
+    a loss of redundancy. With ``require_healthy``, a fault that the change leaves in place fails too.
 
     ``on_progress`` receives a description of each step, and ``on_inputs`` receives the files that were read,
     before the simulation starts. Raises HarnessError if the input cannot be read.
@@ -86,14 +86,16 @@ def check_change(  # noqa: PLR0913  one parameter for each option
     for parameter, path in (("old", old), ("new", new)):
         if path is not None and not path.exists():
             raise ArgumentError(parameter, f"{path} does not exist")
-    check_fencing(fencing)
-    needs = need_options(flows, ignore_needs, require_healthy=require_healthy)
-    if vlan is not None and needs != NeedOptions():
+    given = parse_site_options(
+        platform=platform, profile=profile, fencing=fencing, flows=flows, ignore_needs=ignore_needs
+    )
+    if vlan is not None and need_options(given, require_healthy=require_healthy) != NeedOptions():
         raise ArgumentError("vlan", "the needs of the cluster are not evaluated for a single VLAN")
-    needs = replace(needs, order_check=check_order)
+    options, option_notes = complete_options(given, old, new)
+    needs = replace(need_options(options, require_healthy=require_healthy), order_check=check_order)
     intended = tuple(map(IntendedLoss.parse, as_strings(accept_loss)))
     undo = [CommandFile.parse(option, "rollback") for option in as_strings(rollback)]
-    tickets = command_files(old, new, commands)
+    tickets = command_files(old, new, commands, options)
     if not tickets and (steps or undo):
         problem = "the change is a complete configuration; give it as commands to use this option"
         raise ArgumentError("steps" if steps else "rollback", problem)
@@ -103,7 +105,7 @@ def check_change(  # noqa: PLR0913  one parameter for each option
     batch = executor or Batch()
 
     def compare(before: Site, after: Site) -> CheckResult:
-        check = ChangeCheck(before, after, vlan, fencing, alternatives, needs)
+        check = ChangeCheck(before, after, vlan, options.fencing, alternatives, needs)
         if vlan is not None and not check.has_vlan(vlan):
             raise ArgumentError("vlan", f"no switch configuration mentions VLAN {vlan}")
         on_progress("finding the affected VLANs")
@@ -111,11 +113,11 @@ def check_change(  # noqa: PLR0913  one parameter for each option
         return check.run(batch, lambda done, step: on_progress(f"network {done + 1} of {total}, {step}"))
 
     def evaluate(result: CheckResult) -> ChangeReport:
+        result = replace(result, notes=(*option_notes, *result.notes))
         report = apply_acceptances(result, acceptances, intended, accept_degraded=accept_degraded)
         return replace(report, is_strict=strict, requires_healthy=require_healthy)
 
-    before, after = read_snapshots(old, planned, lambda name: on_progress(f"reading {name}"))
-    before.measured = after.measured = assign_profiles(as_strings(profile), before.switches)
+    before, after = read_snapshots(old, planned, lambda name: on_progress(f"reading {name}"), options=options)
     paths += (switch.path for switch in before.measured.values())
     on_inputs([*paths, *(Path(member.name) for member in (*before.given, *after.given))])
     if tickets:
@@ -134,16 +136,16 @@ def check_change(  # noqa: PLR0913  one parameter for each option
     return evaluate(replace(result, notes=(*describe_fragments(before, after), *result.notes)))
 
 
-def check_fencing(fencing: str | None) -> None:
-    """Raise ArgumentError unless the value is None, "none" or a fencing policy."""
-    if fencing not in {None, "none", *(kind.value for kind in FencingKind)}:
-        raise ArgumentError("fencing", f'unknown policy "{fencing}"; use proxmox, pacemaker, sbd or none')
+def complete_options(given: SiteOptions, old: Path, new: Path | None) -> tuple[SiteOptions, list[str]]:
+    """Add the site options of a written fix, and return the notes about them. Raises HarnessError."""
+    options, notes = with_stored_options(given, old, new)
+    return parse_site_options(**asdict(options)), notes  # The index of the fix may have been edited.
 
 
-def need_options(flows: Sequence[str], ignored: Sequence[str], *, require_healthy: bool) -> NeedOptions:
+def need_options(options: SiteOptions, *, require_healthy: bool) -> NeedOptions:
     """Parse the options that concern the needs of a cluster. Raises ArgumentError."""
-    parsed = tuple(map(parse_named_flow, as_strings(flows)))
-    return NeedOptions(flows=parsed, ignored=tuple(as_strings(ignored)), require_healthy=require_healthy)
+    flows = tuple(map(parse_named_flow, options.flows))
+    return NeedOptions(flows=flows, ignored=options.ignore_needs, require_healthy=require_healthy)
 
 
 def apply_acceptances(
@@ -170,18 +172,15 @@ def apply_acceptances(
     )
 
 
-def command_files(old: Path, new: Path | None, commands: Sequence[FilePath] | FilePath) -> list[CommandFile]:
+def command_files(
+    old: Path, new: Path | None, commands: Sequence[FilePath] | FilePath, options: SiteOptions
+) -> list[CommandFile]:
     """Return the files of commands, or an empty list if ``new`` holds complete configurations."""
     if (new is None) == (not commands):
         raise ArgumentError("commands", "give either the new configurations or commands")
     if new is None:
         return [CommandFile.parse(option, "commands") for option in as_strings(commands)]
-    return [CommandFile(new)] if contains_commands(old, new) else []
-
-
-def as_strings(values: Sequence[FilePath] | FilePath) -> list[str]:
-    """Return one value or several values as a list of strings."""
-    return [os.fspath(value) for value in ([values] if isinstance(values, str | os.PathLike) else values)]
+    return [CommandFile(new)] if contains_commands(old, new, options) else []
 
 
 @dataclass(frozen=True, slots=True)

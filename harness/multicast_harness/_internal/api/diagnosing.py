@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 
 from multicast_harness._internal.api.scenarios import FilePath
+from multicast_harness._internal.api.site_options import as_strings, parse_site_options
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.ingest.draft.measured_profiles import assign_profiles
 from multicast_harness._internal.ingest.load import load_site
@@ -14,39 +14,49 @@ from multicast_harness._internal.site.flows import parse_flow
 from multicast_harness._internal.workflows.case.run import Case, diagnose_site
 
 DEFAULT_WITHIN_S = 5.0
+_NEED_PREFIXES = ("tcp:", "udp:")
 
 
-def diagnose_case(
+def diagnose_case(  # noqa: PLR0913  one parameter for each option
     files: Iterable[FilePath] | FilePath,
     *,
     flows: Iterable[str] | str = (),
     within_s: float = DEFAULT_WITHIN_S,
     lab: bool = True,
     lab_within_s: float | None = None,
+    platform: str = "",
+    vlan: int | None = None,
     profile: Iterable[FilePath] | FilePath = (),
+    fencing: str | None = None,
+    ignore_needs: Iterable[str] | str = (),
     on_progress: Callable[[str], None] = lambda _: None,
     on_preliminary: Callable[[Case], None] = lambda _: None,
 ) -> Case:
     """Find the cause of a fault, reproduce it in the model and search for a fix, as ``mcast diagnose`` does.
 
-    ``files`` names archives, folders and files. ``flows`` specifies the multicast of an application in the
-    syntax of ``--flow``. ``within_s`` limits the processor time for the predictions, and 0 skips the model.
-    If ``lab`` is true and the model verifies no fix, the site is restored in a replica.
+    ``files`` names archives, folders and files. ``flows`` specifies the multicast of an application, or a
+    further need, in the syntax of ``--flow``. ``platform``, ``vlan``, ``profile``, ``fencing`` and
+    ``ignore_needs`` are site options. ``within_s`` limits the processor time for the predictions, and 0 skips
+    the model. If ``lab`` is true and the model verifies no fix, the site is restored in a replica.
     ``lab_within_s`` limits the experiments on it, by default to 300 s in virtual time and 1,200 s otherwise.
-    ``profile`` lists measured profiles for the model as ``[SWITCH=]FILE``. ``on_progress`` receives a
-    description of the current activity. ``on_preliminary`` receives the result of the rules and the model
-    before the first lab starts. Raises HarnessError if a flow or a profile is invalid, or a file cannot be
-    read. A damaged archive is skipped if another file is readable.
+
+    ``on_progress`` receives a description of the current activity. ``on_preliminary`` receives the result of
+    the rules and the model before the first lab starts. Raises HarnessError if an option is invalid, or a
+    file cannot be read. A damaged archive is skipped if another file is readable.
     """
     for name, limit_s in (("within_s", within_s), ("lab_within_s", lab_within_s or 0)):
         if not limit_s >= 0:
             raise ArgumentError(name, "the time limit must be a number of seconds, zero or greater")
-    specified = tuple(map(parse_flow, [flows] if isinstance(flows, str) else flows))
-    site = load_site([files] if isinstance(files, str | os.PathLike) else files, skip_damaged=True)
-    listed = [profile] if isinstance(profile, str | os.PathLike) else profile
-    if options := [os.fspath(option) for option in listed]:
-        site.measured = assign_profiles(options, site.switches)
-    site = replace(site, flows=specified)
+    all_flows = as_strings(flows)
+    needs = [flow for flow in all_flows if flow.strip().lower().startswith(_NEED_PREFIXES)]
+    multicast = tuple(parse_flow(flow) for flow in all_flows if flow not in needs)
+    options = parse_site_options(
+        platform=platform, vlan=vlan, profile=profile, fencing=fencing, flows=needs, ignore_needs=ignore_needs
+    )
+    site = load_site(as_strings(files), options, skip_damaged=True)
+    if options.profile:
+        site.measured = assign_profiles(options.profile, site.switches)
+    site = replace(site, flows=multicast)
     return diagnose_site(
         site,
         within_s=within_s,

@@ -7,10 +7,10 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from multicast_harness._internal.api.scenarios import FilePath, store_scenario
+from multicast_harness._internal.api.site_options import parse_site_options
 from multicast_harness._internal.errors import ArgumentError, ScenarioError
 from multicast_harness._internal.ingest.bundles import InputFileError
-from multicast_harness._internal.ingest.configs.read import PLATFORMS
-from multicast_harness._internal.ingest.draft.measured_profiles import assign_profiles
+from multicast_harness._internal.ingest.draft.measured_profiles import assign_profiles, split_option
 from multicast_harness._internal.ingest.draft.model import Draft
 from multicast_harness._internal.ingest.draft.progress import named_switches
 from multicast_harness._internal.ingest.draft.reimport.updates import (
@@ -23,8 +23,12 @@ from multicast_harness._internal.ingest.draft.text import scenario_text
 from multicast_harness._internal.ingest.file_parser import FileStatus
 from multicast_harness._internal.ingest.load import Site, load_site
 from multicast_harness._internal.scenario.loader import LoadedVariant, examine
-from multicast_harness._internal.scenario.source import closest
-from multicast_harness._internal.workflows.planned.origin import with_origin
+from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
+from multicast_harness._internal.workflows.planned.origin import (
+    fencing_policy,
+    measured_profiles,
+    with_origin,
+)
 from multicast_harness._internal.workflows.valid_draft import (
     ValidDraft,
     draft_site,
@@ -40,35 +44,29 @@ def import_configurations(
     platform: str = "",
     path: FilePath | None = None,
     profile: Iterable[FilePath] | FilePath = (),
+    fencing: str | None = None,
 ) -> LoadedVariant:
     """Create a scenario from configuration files, folders and archives, as ``mcast import`` does.
 
-    ``vlan`` and ``platform`` override the automatic detection. The scenario is written to ``path``, which
-    must not exist, or to a temporary file. Results list the guesses and the ignored input as assumptions.
-    ``profile`` lists measured profiles as ``[SWITCH=]FILE``. Raises HarnessError if a file cannot be read or
-    is not a configuration.
+    ``vlan``, ``platform``, ``profile`` and ``fencing`` are site options. The scenario is written to ``path``,
+    which must not exist, or to a temporary file. Results list the guesses and the ignored input as
+    assumptions. Raises HarnessError if a file cannot be read or is not a configuration.
     """
     if path is not None and Path(path).exists():
         raise ArgumentError("path", f"{os.fspath(path)} exists; use mcast import -o to update a scenario")
     paths = [files] if isinstance(files, str | Path) else list(files)
     names = tuple(str(Path(file)) for file in paths)
-    listed = [profile] if isinstance(profile, str | os.PathLike) else profile
-    options = [os.fspath(option) for option in listed]
+    options = parse_site_options(platform=platform, vlan=vlan, profile=profile, fencing=fencing)
     folder = None if path is None else Path(path).parent
-    text = imported_text(names, vlan=vlan, platform=platform, profile=options, folder=folder)
+    text = imported_text(names, options, folder)
     return store_scenario(text, None, path)
 
 
 def imported_text(
-    files: tuple[str, ...],
-    *,
-    vlan: int | None,
-    platform: str = "",
-    profile: Iterable[str] = (),
-    folder: Path | None = None,
+    files: tuple[str, ...], options: SiteOptions = NO_OPTIONS, folder: Path | None = None
 ) -> str:
     """Import configuration files and return the text of a scenario in ``folder``. Raises HarnessError."""
-    site = read_inputs(files, platform, profile)
+    site = read_inputs(files, options)
     unsupported = site.with_status(FileStatus.UNSUPPORTED)
     if unsupported and (site.unknown or not site.devices):
         raise InputFileError(f"{unsupported[0].name}: {unsupported[0].problem}")
@@ -77,46 +75,49 @@ def imported_text(
         raise InputFileError(
             f"{names}: configuration format not recognised; use mcast import --platform to specify it"
         )
-    valid = valid_network(site, vlan, folder)
-    return with_origin(scenario_text(valid.draft, (), max_speed=valid.speed), site.checksums, folder)
+    valid = valid_network(site, folder)
+    return with_origin(
+        scenario_text(valid.draft, (), max_speed=valid.speed), site.checksums, folder, options.platform
+    )
 
 
-def read_inputs(files: tuple[str, ...], platform: str, profile: Iterable[str] = ()) -> Site:
+def read_inputs(files: tuple[str, ...], options: SiteOptions = NO_OPTIONS) -> Site:
     """Parse the input files. Raises InputFileError, ScenarioError or ArgumentError."""
-    known = [candidate.name for candidate in PLATFORMS]
-    if platform and platform not in known:
-        raise ArgumentError("platform", f"unknown platform {platform!r}{closest(platform, known)}")
-    site = load_site(files, platform)
+    site = load_site(files, options)
     site.reject_scenarios()
     site.check()
-    site.measured = assign_profiles(profile, site.switches)
+    site.measured = assign_profiles(options.profile, site.switches)
     return site
 
 
-def valid_network(site: Site, vlan: int | None, folder: Path | None, before: str = "") -> ValidDraft:
+def valid_network(site: Site, folder: Path | None, before: str = "") -> ValidDraft:
     """Return a valid draft for a scenario in ``folder``, or for a scenario in any folder if it is None.
 
     For a re-import, ``before`` is the existing scenario's text. Raises HarnessError.
     """
-    valid = valid_draft(draft_network(site, vlan, before), site.devices)
-    measured = {**assign_profiles(_profiles_in(before, folder, site), site.switches), **site.measured}
-    return with_profiles(valid, measured, folder)
-
-
-def _profiles_in(text: str, folder: Path | None, site: Site) -> list[str]:
-    """Return the measured profiles that an existing scenario keeps using, as ``SWITCH=FILE``."""
-    if not text or folder is None:
-        return []
-    try:
-        variant = examine(folder / "existing.scenario.yaml", text=text)[0].variants[0]
-    except ScenarioError:  # the re-import reports the errors
-        return []
+    valid = valid_draft(draft_network(site, site.options.vlan, before), site.devices)
+    existing = _load_existing(before, folder)
+    if existing is None:
+        return with_profiles(valid, site.measured, folder)
+    policy = fencing_policy(existing)
+    if policy and site.options.fencing not in {None, policy}:
+        message = (
+            f"the scenario has the policy {policy}, which a re-import keeps; edit it or use another name"
+        )
+        raise ArgumentError("fencing", message)
     names = named_switches(site.switches).keys() - site.measured.keys()
-    return [
-        f"{name}={folder / switch.profile}"
-        for name, switch in variant.scenario.network.switches.items()
-        if name in names and switch.profile in variant.profiles and variant.profiles[switch.profile].platform
-    ]
+    kept = [option for option in measured_profiles(existing) if split_option(option)[0] in names]
+    return with_profiles(valid, assign_profiles(kept, site.switches) | dict(site.measured), folder)
+
+
+def _load_existing(text: str, folder: Path | None) -> LoadedVariant | None:
+    """Return the scenario that a re-import updates, or None if there is no valid one."""
+    if not text or folder is None:
+        return None
+    try:
+        return examine(folder / "existing.scenario.yaml", text=text)[0].variants[0]
+    except ScenarioError:  # the re-import reports the errors
+        return None
 
 
 def draft_network(site: Site, vlan: int | None, before: str = "", *, only_link: int | None = None) -> Draft:

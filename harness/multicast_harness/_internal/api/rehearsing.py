@@ -8,13 +8,13 @@ from pathlib import Path
 
 from multicast_harness._internal.api.changes import (
     apply_acceptances,
-    as_strings,
-    check_fencing,
     command_files,
+    complete_options,
     need_options,
     parse_acceptance,
 )
 from multicast_harness._internal.api.scenarios import FilePath
+from multicast_harness._internal.api.site_options import as_strings, parse_site_options
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.workflows.change_check.check_result import CheckResult
 from multicast_harness._internal.workflows.change_check.load_check import (
@@ -38,6 +38,8 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     steps: FilePath | None = None,
     step: Sequence[str] = (),
     rollback: bool = False,
+    platform: str = "",
+    profile: Sequence[FilePath] | FilePath = (),
     fencing: str | None = None,
     flows: Sequence[str] = (),
     ignore_needs: Sequence[str] = (),
@@ -71,8 +73,12 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     for parameter, path in (("old", old), ("new", new), ("steps", steps)):
         if path is not None and not Path(path).exists():
             raise ArgumentError(parameter, f"{path} does not exist")
-    check_fencing(fencing)
-    options = need_options(flows, ignore_needs, require_healthy=True)
+    before, planned = Path(old), None if new is None else Path(new)
+    given = parse_site_options(
+        platform=platform, profile=profile, fencing=fencing, flows=flows, ignore_needs=ignore_needs
+    )
+    site_options, notes = complete_options(given, before, planned)
+    options = need_options(site_options, require_healthy=True)
     options = replace(options, checks_order=False, tolerates_restarts=True)
     intended = tuple(map(IntendedLoss.parse, as_strings(accept_loss)))
     lines = read_steps(None if steps is None else Path(steps), as_strings(step))
@@ -81,16 +87,15 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
 
     tickets = []
     if new is not None or commands:
-        tickets = command_files(Path(old), None if new is None else Path(new), commands)
-    before = Path(old)
-    after = before if new is None or tickets else Path(new)
+        tickets = command_files(before, planned, commands, site_options)
+    after = before if planned is None or tickets else planned
     ticket_paths = [ticket.path for ticket in tickets]
     acceptances = [parse_acceptance(text, before, after, ticket_paths) for text in as_strings(accept)]
     procedure_files = ticket_paths if steps is None else [*ticket_paths, Path(steps)]
 
-    inputs = read_inputs(before, after, lines, tickets, procedure_files, on_progress)
-    on_inputs([*procedure_files, *inputs.paths])
-    rollout = inputs.resolve(fencing, options)
+    inputs = read_inputs(before, after, lines, tickets, procedure_files, on_progress, site_options)
+    on_inputs([*procedure_files, *inputs.paths, *(switch.path for switch in inputs.old.measured.values())])
+    rollout = inputs.resolve(site_options.fencing, options)
 
     def evaluate(result: CheckResult) -> ChangeReport:
         report = apply_acceptances(result, acceptances, intended, accept_degraded=accept_degraded)
@@ -98,7 +103,7 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
 
     end_state = EndStateCheck(
         rollout=rollout,
-        fencing=fencing,
+        fencing=site_options.fencing,
         options=options,
         load=load_in_namespace if lab else decline_to_load,
         evaluate=evaluate,
@@ -107,4 +112,14 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     request = RehearsalRequest(
         rollout=rollout, end_state=end_state.run(), rollback=rollback, lab=lab, within_s=lab_within_s
     )
-    return run_rehearsal(request, on_progress, on_preliminary, on_incomplete)
+
+    def with_notes(result: Rehearsal) -> Rehearsal:
+        return replace(result, notes=tuple(notes))
+
+    rehearsal = run_rehearsal(
+        request,
+        on_progress,
+        lambda predicted: on_preliminary(with_notes(predicted)),
+        lambda incomplete: on_incomplete(with_notes(incomplete)),
+    )
+    return with_notes(rehearsal)

@@ -174,7 +174,10 @@ class FileParser:
         """Return the configurations in a file. ``platform`` overrides the detection of the platform."""
         key = member, member.opener, platform  # an edited copy of a member differs only in its opener
         if key not in self._files:
-            self._files[key] = self._read_file(member, platform)
+            file = self._read_file(member, platform)
+            if platform and _is_other_kind(self.file(member), file):
+                file = self.file(member)
+            self._files[key] = file
         return self._files[key]
 
     def _read_file(self, member: Member, platform: str) -> InputFile:
@@ -288,6 +291,20 @@ def _valid_cluster(found: Configuration) -> ClusterConfig | None:
         # The errors may come from the text around a pasted file, so the file is parsed again on its own.
         cluster = read_cluster(text, Path(found.ledger.source))
     return replace(cluster, text=text.strip("\n"))
+
+
+def _is_other_kind(detected: InputFile, forced: InputFile) -> bool:
+    """Return whether the specified platform is not meant for a file, as a switch's is not for a host."""
+    if detected.is_switch == forced.is_switch:
+        return False
+    used = _count_used_lines(forced)
+    if not used and (detected.error is not None or not detected.member.is_named):
+        return True
+    return _count_used_lines(detected) > used
+
+
+def _count_used_lines(file: InputFile) -> int:
+    return sum(configuration.ledger.counts()[LineStatus.USED] for configuration in file.configurations)
 
 
 def _platform_of(member: Member, text: str, chosen: str) -> str:

@@ -70,6 +70,7 @@ from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.flows import Flow
 from multicast_harness._internal.site.hosts import VirtualAddress
 from multicast_harness._internal.site.neighbours import unmatched_cables
+from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
 
 _NOT_CURRENT = re.compile(
     r"(?:~|,v|\.(?:bak|old|orig|swp|(?P<text>md|rst|html?)|pdf|png|jpe?g|svg|docx|xlsx|vsdx))$", re.IGNORECASE
@@ -94,7 +95,7 @@ class Site:
     """The switches, hosts, cluster and command output in the input of a command.
 
     ``inputs`` excludes the ignored files, whereas ``given`` lists all files in the ``arguments``.
-    ``platform`` overrides the detection of platforms. The hosts in ``persistent`` are described by their
+    ``options`` holds the facts that the user specified. The hosts in ``persistent`` are described by their
     configuration files instead of their running state. A copy made with ``replace`` shares the parser.
     """
 
@@ -103,17 +104,21 @@ class Site:
     earlier_results: tuple[Assumption, ...] = ()
     """The ignored scenarios and reports. They cannot hide a setting, so for the model they are only notes."""
     arguments: tuple[str, ...] = ()
-    platform: str = ""
+    options: SiteOptions = NO_OPTIONS
     persistent: Collection[str] = ()
     parser: FileParser = field(default_factory=FileParser)
     flows: tuple[Flow, ...] = ()
     """The multicast flows that the user specified."""
     measured: Mapping[str, MeasuredSwitch] = field(default_factory=dict)
-    """The measured profiles that the user specified, keyed by switch name."""
+    """The measured profiles of ``options``, keyed by switch name."""
     file_keys: Mapping[str, str] = field(default_factory=dict)
     """For a comparison, the key of each file that replaces a file with another name."""
     edited_rule_files: tuple[Member, ...] = ()
     """For a comparison, the rule files of archives that ``inputs`` has replaced with their loaded rules."""
+
+    def parse(self, member: Member) -> InputFile:
+        """Return the configurations in a file, for the platform that the user specified, if any."""
+        return self.parser.file(member, self.options.platform)
 
     def outputs(self, on_progress: Callable[[str], None] = lambda _: None) -> Material:
         """Return the facts in all files. Raises InputFileError if a named file cannot be read."""
@@ -125,9 +130,7 @@ class Site:
         """The facts in the files that can show the current state. ``check`` reports unreadable files."""
         members = tuple(filter(_may_show_state, self.inputs.members))
         # Searching switch configurations for command output is slow, and needless if no other file has any.
-        others = tuple(
-            member for member in members if not _is_plain_switch(self.parser.file(member, self.platform))
-        )
+        others = tuple(member for member in members if not _is_plain_switch(self.parse(member)))
         state = parse_members(replace(self.inputs, members=others), self.parser, lambda _: None)
         sections = (section for reading in state.readings for section in reading.sections)
         if others == members or all(section.is_configuration for section in sections):
@@ -146,14 +149,14 @@ class Site:
                 pasted[member] = reading.facts
         if pasted:
             configured = replace(self)  # the site without the listings
-            configured.files = [self.parser.file(member, self.platform) for member in selection.members]
+            configured.files = [self.parse(member) for member in selection.members]
             add_pasted_hosts(selection, pasted, configured.hosts, configured.cluster)
         return selection
 
     @cached_property
     def files(self) -> list[InputFile]:
         """The selected files with their configurations. A caller can assign files that it has parsed."""
-        return [self.parser.file(member, self.platform) for member in self.selection.members]
+        return [self.parse(member) for member in self.selection.members]
 
     def with_status(self, *statuses: FileStatus) -> list[InputFile]:
         """Return the selected files that have one of the given statuses."""
@@ -367,14 +370,14 @@ class Site:
 
 
 def load_site(
-    names: Iterable[str | os.PathLike[str]], platform: str = "", *, skip_damaged: bool = False
+    names: Iterable[str | os.PathLike[str]], options: SiteOptions = NO_OPTIONS, *, skip_damaged: bool = False
 ) -> Site:
     """Open the named files, folders and archives, as ``open_inputs`` does. Raises InputFileError."""
     arguments = tuple(os.fspath(name) for name in names)
-    return replace(site_of(open_inputs(arguments, skip_damaged=skip_damaged), platform), arguments=arguments)
+    return replace(site_of(open_inputs(arguments, skip_damaged=skip_damaged), options), arguments=arguments)
 
 
-def site_of(inputs: Inputs, platform: str = "") -> Site:
+def site_of(inputs: Inputs, options: SiteOptions = NO_OPTIONS) -> Site:
     """Return the site in opened inputs, after removing the files that no command should read."""
     kept, results, guesses = [], [], list(inputs.guesses)
     for member in inputs.members:
@@ -393,7 +396,7 @@ def site_of(inputs: Inputs, platform: str = "") -> Site:
         elif not (is_loose and member.name.endswith(_CHECKSUMS)):
             kept.append(member)
     used = replace(inputs, members=tuple(kept), guesses=tuple(guesses))
-    return Site(inputs=used, given=inputs.members, earlier_results=tuple(results), platform=platform)
+    return Site(inputs=used, given=inputs.members, earlier_results=tuple(results), options=options)
 
 
 def _may_show_state(member: Member) -> bool:

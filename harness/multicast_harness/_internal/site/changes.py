@@ -9,6 +9,8 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Any, NamedTuple
 
+from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
+
 
 class CommandStatus(StrEnum):
     """The result of applying commands and their undo commands to the original configuration."""
@@ -145,13 +147,14 @@ SiteEdit = SwitchCommands | HostCommands | FilePatch | ManualEdit
 class SiteChange:
     """The edits of one fix.
 
-    ``inputs`` names the files, folders and archives that the edits were applied to. ``problems`` lists the
-    reasons why the edits could not be applied to those files.
+    ``inputs`` names the files, folders and archives that the edits were applied to. ``options`` describes
+    their site. ``problems`` lists the reasons why the edits could not be applied to those files.
     """
 
     edits: tuple[SiteEdit, ...] = ()
     inputs: tuple[str, ...] = ()
     problems: tuple[str, ...] = ()
+    options: SiteOptions = NO_OPTIONS
 
     @property
     def obstacles(self) -> tuple[str, ...]:

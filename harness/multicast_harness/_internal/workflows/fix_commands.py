@@ -80,7 +80,7 @@ class FixCommands:
         change = site_change(self._parts(fix))
         if not change.edits:
             change = SiteChange(edits=tuple(ManualEdit(device="", text=move.text) for move in fix.moves))
-        return apply_to_origin([change], self.variant.file)[0]
+        return apply_to_origin([change], self.variant)[0]
 
     def instructions_for(self, fix: Fix, change: SiteChange | None = None) -> Iterator[str]:
         """Yield the instructions for applying a fix. ``change`` holds the result of testing its commands.

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.engine.netns.network import device_limits
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.limit_locations import problem
@@ -25,6 +25,9 @@ from multicast_harness._internal.ingest.draft.repair import fit_to_scenario, loc
 from multicast_harness._internal.ingest.draft.text import scenario_text
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.scenario.source import Data
+from multicast_harness._internal.site_options import NO_FENCING
+from multicast_harness._internal.workflows.trial import fencing_section
 
 _SPEEDS = (100, 50, 30, 20, 10, 5, 2, 1)
 _MAX_ROUNDS = 30
@@ -47,14 +50,29 @@ def draft_site(
     ports: Iterable[tuple[str, str]] = (),
     only_link: int | None = None,
 ) -> Draft:
-    """Call ``network.draft`` for a site, and add ``assumptions`` and the site's unknown files."""
+    """Call ``network.draft`` for a site, and add ``assumptions``, its unknown files and its fencing."""
     text = site.cluster.text if site.cluster else ""
     drafted = network.draft(
         site.devices, site.cluster, text, vlan, site.evidence, also, ports=ports, only_link=only_link
     )
+    if site.options.fencing is not None and drafted.cluster:
+        guesses = tuple(
+            entry for entry in drafted.assumptions if entry.code is not AssumptionCode.FENCING_POLICY
+        )
+        section = specified_fencing(site)
+        policy = site.options.fencing if section else ""
+        drafted = replace(drafted, fencing=policy, specified_fencing=section, assumptions=guesses)
     unknown = (file.assumption for file in site.unknown)
     assumptions = (*drafted.assumptions, *unknown, *assumptions)
     return replace(drafted, assumptions=assumptions, remarks=(*site.notes, *drafted.remarks))
+
+
+def specified_fencing(site: Site) -> dict[str, Data] | None:
+    """Return the ``fencing`` section for the policy that the user specified, or None if there is none."""
+    policy = site.options.fencing
+    if policy is None or policy == NO_FENCING or site.cluster is None:
+        return None
+    return fencing_section(policy, site.cluster.quorum.device_sync_timeout_s)
 
 
 def valid_draft(draft: Draft, configurations: Sequence[Configuration]) -> ValidDraft:

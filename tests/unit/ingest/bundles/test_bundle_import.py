@@ -68,7 +68,7 @@ def imported(tmp_path):
             "n2.tgz": collected("n2", None, shared),
         }
         write(tmp_path / "site", {"sw1.cfg": switch} | archives)
-        text = imported_text(("site",), vlan=None)
+        text = imported_text(("site",))
         scenario = yaml.safe_load(text.replace(" on: ", " at: ").replace("{on: ", "{at: "))
         found = [entry["reason"] for entry in scenario["assumptions"] if "fencing" not in entry["reason"]]
         return scenario["network"] | {"text": text, "assumptions": found}
@@ -251,7 +251,7 @@ def test_the_firewall_in_a_sosreport_breaks_the_cluster(tmp_path):
 def test_unusable_files_in_a_folder_are_assumptions(tmp_path):
     files = {"sw1.cfg": SWITCH, "sw1.cfg.bak": SWITCH, "copy/sw1": SWITCH, "notes": "Hello\n", "ap": UCI}
     write(tmp_path / "site", files)
-    text = imported_text(("site",), vlan=None)
+    text = imported_text(("site",))
     for reason in (
         "like a document or an old copy",
         "the same host name",

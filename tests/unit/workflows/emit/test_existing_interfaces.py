@@ -6,6 +6,7 @@ import pytest
 from multicast_harness._internal.api.importing import imported_text
 from multicast_harness._internal.scenario.sections.network import Network
 from multicast_harness._internal.scenario.source import parse, to_data
+from multicast_harness._internal.site_options import SiteOptions
 from multicast_harness._internal.workflows.emit import data
 from multicast_harness._internal.workflows.emit.model import Kind
 from multicast_harness._internal.workflows.emit.network import commands_for_changes
@@ -40,7 +41,9 @@ def test_templates_do_not_assume_an_interface_name(name):
 def querier_commands(folder, text):
     """Return the commands that enable a querier in VLAN 44 of an imported switch."""
     (folder / "rack1.cfg").write_text(text)
-    network = to_data(parse(imported_text([str(folder / "rack1.cfg")], vlan=44), folder))["network"]
+    network = to_data(parse(imported_text([str(folder / "rack1.cfg")], SiteOptions(vlan=44)), folder))[
+        "network"
+    ]
     before = TypeAdapter(Network).validate_python(network)
     (switch,) = network["switches"].values()
     switch["vlans"]["44"]["querier"] = True

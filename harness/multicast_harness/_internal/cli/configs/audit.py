@@ -9,24 +9,25 @@ import shlex
 import sys
 from dataclasses import replace
 from pathlib import Path
+from typing import Any
 
 import click
 
 from multicast_harness._internal.api.auditing import audit
+from multicast_harness._internal.api.site_options import parse_site_options
 from multicast_harness._internal.cli.configs.audit_report import Report, format_data, format_html, format_text
 from multicast_harness._internal.cli.configs.fix_inputs import scenario_argument, without_temporary_path
 from multicast_harness._internal.cli.shared.assumption_options import (
     all_assumptions_option,
-    profile_option,
     strict_option,
 )
 from multicast_harness._internal.cli.shared.prediction_options import PredictionOptions, prediction_options
 from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.cli.shared.selection import variants
+from multicast_harness._internal.cli.shared.site_options import site_options
 from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
 from multicast_harness._internal.errors import ExitCode, write_error
 from multicast_harness._internal.output import Kind, write_output
-from multicast_harness._internal.plan.types.fencing import FencingKind
 from multicast_harness._internal.reporting.html import target
 from multicast_harness._internal.scenario.loader import BASE, SUFFIX, LoadedVariant
 from multicast_harness._internal.scenario.source import duration
@@ -65,11 +66,7 @@ def _parse_pause(context: click.Context, option: click.Parameter, text: str | No
 
 @click.command(name="audit", help=_HELP)
 @click.argument("files", metavar="FILE...", nargs=-1, required=True)
-@click.option(
-    "--fencing",
-    type=click.Choice([kind.value for kind in FencingKind]),
-    help="The fencing policy. Defaults to the policy in the scenario.",
-)
+@site_options("fencing", "platform", "vlan", "profile")
 @click.option(
     "--max-pause",
     "max_pause_s",
@@ -79,7 +76,6 @@ def _parse_pause(context: click.Context, option: click.Parameter, text: str | No
 )
 @click.option("--pairs", is_flag=True, help="Also try each pair of failures that are harmless alone.")
 @click.option("--cluster", metavar="NAME", help="The cluster to audit, if the scenario has several.")
-@click.option("--vlan", type=click.IntRange(1, 4094), help="The cluster's VLAN, for configuration files.")
 @click.option(
     "--format",
     "form",
@@ -98,7 +94,6 @@ def _parse_pause(context: click.Context, option: click.Parameter, text: str | No
     metavar="FOLDER",
     help="The folder for the scenarios that reproduce the findings. Defaults to .harness/audit/NAME.",
 )
-@profile_option
 @strict_option
 @all_assumptions_option
 @prediction_options
@@ -109,21 +104,21 @@ def command(  # noqa: PLR0913  one parameter per option
     max_pause_s: float | None,
     pairs: bool,
     cluster: str | None,
-    vlan: int | None,
     form: str,
     html: Path | None,
     folder: Path | None,
     strict: bool,
     all_assumptions: bool,
     predicting: PredictionOptions,
-    profile: tuple[str, ...] = (),
+    **site: Any,
 ) -> ExitCode:
     """Audit a cluster and print the report."""
     inputs = [Path(name) for name in files]
     if html is not None:
         target.check(html, inputs=inputs, option="--html")
     line = ProgressLine(sys.stderr, 0)
-    with scenario_argument(files, vlan, profile) as argument, predicting.campaign() as batch:
+    # Unlike the other site options, --fencing also applies to a scenario.
+    with scenario_argument(files, parse_site_options(**site)) as argument, predicting.campaign() as batch:
         variant = _only_variant(argument)
         try:
             result = audit(

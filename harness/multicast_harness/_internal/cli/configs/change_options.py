@@ -4,37 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from typing import TypeVar
+from typing import TYPE_CHECKING, TypeVar
 
 import click
 
+from multicast_harness._internal.cli.shared.site_options import site_options
 from multicast_harness._internal.errors import ArgumentError
+from multicast_harness._internal.site_options import FLAGS
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.workflows.change_check.report import ChangeReport
 
 _F = TypeVar("_F", bound=Callable[..., object])
-_FLAGS = {"flows": "--flow", "ignore_needs": "--ignore-need"}
 _OPTIONS = (
-    click.option(
-        "--fencing",
-        type=click.Choice(("proxmox", "pacemaker", "sbd", "none")),
-        help="The software that fences the cluster's nodes. Guessed by default.",
-    ),
-    click.option(
-        "--flow",
-        "flows",
-        metavar="tcp|udp:ADDRESS:PORT[,from=NODE][,size=BYTES]",
-        multiple=True,
-        help=(
-            "Add a need: connections from the nodes to a server, or to each other in a subnet. Can be "
-            "repeated."
-        ),
-    ),
-    click.option(
-        "--ignore-need",
-        "ignore_needs",
-        metavar="NAME",
-        multiple=True,
-        help="Leave out a need that the site does not have, such as ssh. Can be repeated.",
-    ),
     click.option(
         "--accept",
         metavar="FILE[:LINE[-LINE]]",
@@ -56,10 +38,18 @@ _OPTIONS = (
 
 
 def change_options(command: _F) -> _F:
-    """Add the options for fencing, for the needs of the cluster and for accepted findings."""
+    """Add the site options, and the options for accepted findings."""
     for option in reversed(_OPTIONS):
         command = option(command)
-    return command
+    return site_options("platform", "profile", "fencing", "flows", "ignore_needs")(command)
+
+
+def warn_of_unused_acceptances(report: ChangeReport) -> None:
+    """Print a warning for each ``--accept`` and ``--accept-loss`` that has no effect."""
+    for option in report.unmatched:
+        click.echo(f"warning: --accept {option} matches no unverified change", err=True)
+    for option in report.unmatched_losses:
+        click.echo(f"warning: --accept-loss {option} matches no loss", err=True)
 
 
 @contextmanager
@@ -72,5 +62,5 @@ def usage_errors() -> Iterator[None]:
     except InputFileError as error:
         raise click.BadParameter(str(error), param_hint="OLD NEW") from error
     except ArgumentError as error:
-        flag = _FLAGS.get(error.parameter, f"--{error.parameter.replace('_', '-')}")
+        flag = FLAGS.get(error.parameter, f"--{error.parameter.replace('_', '-')}")
         raise click.BadParameter(str(error), param_hint=flag) from error

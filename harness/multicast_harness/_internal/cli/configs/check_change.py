@@ -11,8 +11,12 @@ from typing import TYPE_CHECKING
 
 import click
 
-from multicast_harness._internal.cli.configs.change_options import change_options, usage_errors
-from multicast_harness._internal.cli.shared.assumption_options import alternatives_option, profile_option
+from multicast_harness._internal.cli.configs.change_options import (
+    change_options,
+    usage_errors,
+    warn_of_unused_acceptances,
+)
+from multicast_harness._internal.cli.shared.assumption_options import alternatives_option
 from multicast_harness._internal.cli.shared.bundled import InputPath
 from multicast_harness._internal.cli.shared.prediction_options import PredictionOptions, prediction_options
 from multicast_harness._internal.cli.shared.progress import ProgressLine
@@ -105,7 +109,6 @@ class _Output:
 @click.option("--markdown", type=_FILE, help="Write the result as Markdown for a pull request.")
 @click.option("--junit", type=_FILE, help="Write the result as a JUnit file.")
 @click.option("--html", type=_FILE, help="Write the result as an HTML page.")
-@profile_option
 @alternatives_option
 @prediction_options
 def command(  # noqa: PLR0913  one parameter for each option
@@ -133,6 +136,7 @@ def command(  # noqa: PLR0913  one parameter for each option
     html: Path | None = None,
     alternatives: int | None = None,
     profile: Sequence[str] = (),
+    platform: str | None = None,
 ) -> ExitCode:
     """Compare the old and new configuration files, simulate the differences and print the result."""
     if new is None and not commands:
@@ -174,6 +178,7 @@ def command(  # noqa: PLR0913  one parameter for each option
                 fencing=fencing,
                 lab=lab,
                 profile=profile,
+                platform=platform or "",
                 alternatives=alternatives_limit(alternatives, strict=strict) if strict else alternatives or 0,
                 executor=campaign,
                 on_progress=announce,
@@ -181,10 +186,7 @@ def command(  # noqa: PLR0913  one parameter for each option
             )
     finally:
         progress.clear()
-    for option in report.unmatched:
-        click.echo(f"warning: --accept {option} matches no unverified change", err=True)
-    for option in report.unmatched_losses:
-        click.echo(f"warning: --accept-loss {option} matches no loss", err=True)
+    warn_of_unused_acceptances(report)
     if wants_json:
         click.echo(json.dumps(report.as_data(), indent=2))
     else:

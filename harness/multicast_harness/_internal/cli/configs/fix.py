@@ -12,18 +12,19 @@ from pathlib import Path
 import click
 
 from multicast_harness._internal.api.fixing import find_fix, verify_fix
+from multicast_harness._internal.api.site_options import parse_site_options
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.cli.configs.fix_inputs import scenario_argument, without_temporary_path
 from multicast_harness._internal.cli.shared.assumption_options import (
     all_assumptions_option,
     alternatives_option,
-    profile_option,
     strict_option,
 )
 from multicast_harness._internal.cli.shared.prediction_options import PredictionOptions, prediction_options
 from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.cli.shared.results import most_severe
 from multicast_harness._internal.cli.shared.selection import check_backend, variants
+from multicast_harness._internal.cli.shared.site_options import site_options
 from multicast_harness._internal.cli.shared.write_fix_option import (
     check_fix_folder,
     print_next_step,
@@ -82,11 +83,7 @@ lab refutes the fix. It is 5 if --write-fix is given but no fix can be written.
 
 @click.command(name="fix", help=_EXAMPLES)
 @click.argument("files", metavar="FILE[::VARIANT] | CONFIGURATION...", nargs=-1, required=True)
-@click.option(
-    "--vlan",
-    type=click.IntRange(1, 4094),
-    help="The cluster's VLAN, for configuration files. Detected by default.",
-)
+@site_options("vlan", "profile", "fencing")
 @click.option("--as", "other", metavar="VARIANT", help="Use this variant's expectations.")
 @click.option(
     "--within",
@@ -109,7 +106,6 @@ lab refutes the fix. It is 5 if --write-fix is given but no fix can be written.
 @write_fix_option
 @strict_option
 @all_assumptions_option
-@profile_option
 @alternatives_option
 @prediction_options
 def command(  # noqa: PLR0913, PLR0917  one parameter for each option
@@ -127,13 +123,13 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     alternatives: int | None = None,
     profile: tuple[str, ...] = (),
     fix_folder: Path | None = None,
+    fencing: str | None = None,
 ) -> ExitCode:
     """Search for fixes, verify the best fix in a lab, and print the result."""
     if backend is not None:
         check_backend(backend)
-    chosen = variants(
-        (click.get_current_context().with_resource(scenario_argument(files, vlan, profile)),), ()
-    )
+    options = parse_site_options(vlan=vlan, profile=profile, fencing=fencing)
+    chosen = variants((click.get_current_context().with_resource(scenario_argument(files, options)),), ())
     if fix_folder is not None:
         if len(chosen) != 1:
             raise click.UsageError("--write-fix needs a single variant; select it with FILE::VARIANT")

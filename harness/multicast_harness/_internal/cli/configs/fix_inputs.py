@@ -15,22 +15,21 @@ from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.output import write_output
 from multicast_harness._internal.scenario import source
 from multicast_harness._internal.scenario.loader import SUFFIX
+from multicast_harness._internal.site_options import FLAGS, NO_OPTIONS, SiteOptions
 
 _FOLDER_PREFIX = "mcast-fix-"
 _LABEL = "imported scenario"
 
 
 @contextmanager
-def scenario_argument(
-    files: tuple[str, ...], vlan: int | None, profile: tuple[str, ...] = ()
-) -> Iterator[str]:
+def scenario_argument(files: tuple[str, ...], options: SiteOptions = NO_OPTIONS) -> Iterator[str]:
     """Provide the scenario that a command works on, as a ``FILE[::VARIANT]`` string.
 
     If the arguments are configuration files, they are first imported into a temporary scenario file.
     """
     if len(files) == 1 and _is_scenario(files[0]):
-        if vlan is not None or profile:
-            option = "--profile" if profile else "--vlan"
+        if options.specified:
+            option = FLAGS[options.specified[0]]
             raise click.UsageError(f"{option} applies only to configuration files, not to a scenario")
         yield files[0]
         return
@@ -38,7 +37,7 @@ def scenario_argument(
 
     with tempfile.TemporaryDirectory(prefix=_FOLDER_PREFIX) as folder:
         path = Path(folder, f"imported{SUFFIX}")
-        write_output(path, _imported_text(files, vlan, profile))
+        write_output(path, _imported_text(files, options))
         try:
             yield str(path)
         except ScenarioError as error:

@@ -12,14 +12,15 @@ from typing import Any
 import click
 
 from multicast_harness._internal.api.importing import draft_network, imported_text, read_inputs, valid_network
+from multicast_harness._internal.api.site_options import parse_site_options
 from multicast_harness._internal.assumptions import MAX_SHOWN, summarize
-from multicast_harness._internal.cli.shared.assumption_options import profile_option
+from multicast_harness._internal.cli.shared.site_options import site_options
 from multicast_harness._internal.errors import ExitCode, Problem, ScenarioError
 from multicast_harness._internal.files import is_stream
 from multicast_harness._internal.ingest.bundles import STDIN, InputFileError
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness._internal.ingest.configs.data import device_data
-from multicast_harness._internal.ingest.configs.read import PLATFORMS, Configuration
+from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.model import Draft
 from multicast_harness._internal.ingest.draft.redaction import (
     device_names,
@@ -44,6 +45,7 @@ from multicast_harness._internal.scenario import source
 from multicast_harness._internal.scenario.loader import SUFFIX
 from multicast_harness._internal.scenario.source.decoding import decode
 from multicast_harness._internal.site.names import source_device
+from multicast_harness._internal.site_options import SiteOptions
 from multicast_harness._internal.workflows.planned.origin import with_origin, without_origin
 from multicast_harness._internal.workflows.valid_draft import validate_text
 
@@ -55,7 +57,6 @@ _BYTE_ORDER_MARKS = {
     codecs.BOM_UTF16_LE: "utf-16-le",
     codecs.BOM_UTF16_BE: "utf-16-be",
 }
-_PLATFORMS = [platform.name for platform in PLATFORMS]
 _LINE_STATUSES = {fate.name.lower().replace("_", "-"): fate for fate in LineStatus}
 
 _EXAMPLES = """Create a scenario from switch and cluster configurations.
@@ -97,14 +98,7 @@ Examples:
 @click.option(
     "-o", "output", type=click.Path(dir_okay=False, path_type=Path), help="Write the output to this file."
 )
-@click.option(
-    "--vlan", type=click.IntRange(1, 4094), help="The cluster's VLAN. Overrides automatic detection."
-)
-@click.option(
-    "--platform",
-    type=click.Choice(_PLATFORMS),
-    help="Platform of the configurations. Overrides automatic detection.",
-)
+@site_options("vlan", "platform", "profile", "fencing")
 @click.option(
     "--lines",
     "fate",
@@ -112,15 +106,12 @@ Examples:
     help="List the input lines that have this status.",
 )
 @click.option("--json", "wants_json", is_flag=True, help="Print the parsed device configurations as JSON.")
-@profile_option
 def command(
     files: tuple[str, ...],
     output: Path | None,
-    vlan: int | None,
-    platform: str | None,
     fate: str | None,
     wants_json: bool,
-    profile: tuple[str, ...] = (),
+    **site: Any,
 ) -> ExitCode:
     """Parse the files, then write a scenario or list the parsed contents."""
     if output is not None and fate is not None and not wants_json:
@@ -135,13 +126,13 @@ def command(
                 param_hint="FILE",
             )
         files = tuple(names)
-    found = _read_inputs(files, platform or "", profile)
+    found = _read_inputs(files, parse_site_options(**site))
     if output is not None:
         names = [member.name for member in found.given]
         listed = [Path(name) for name in names if wants_json or not _is_earlier_output(name, output)]
         check_output(output, _JSON if wants_json else None, inputs=listed, option="-o")
     if wants_json:
-        _write_json(found, output, vlan)
+        _write_json(found, output)
     elif fate is not None:
         for configuration in found.devices:
             for number, text, note in _quoted(configuration, _LINE_STATUSES[fate]):
@@ -149,7 +140,7 @@ def command(
                     f"{configuration.ledger.source}:{number}: {text}" + (f"  ({note})" if note else "")
                 )
     elif found.devices:
-        _write(found, output, vlan)
+        _write(found, output)
     _report_unused(found, files, has_scenario=bool(found.devices) and not wants_json and fate is None)
     return ExitCode.BAD_INPUT if found.unknown or not found.devices else ExitCode.PASSED
 
@@ -173,21 +164,21 @@ def _report_unused(found: Site, files: tuple[str, ...], *, has_scenario: bool) -
         click.echo(f"{', '.join(files)}: no configuration was found", err=True)
 
 
-def _imported_text(files: tuple[str, ...], vlan: int | None, profile: tuple[str, ...] = ()) -> str:
+def _imported_text(files: tuple[str, ...], options: SiteOptions) -> str:
     """Import configuration files and return the text of the generated scenario.
 
     Raises BadParameter or ScenarioError.
     """
     try:
-        return imported_text(files, vlan=vlan, profile=profile)
+        return imported_text(files, options)
     except InputFileError as error:
         raise click.BadParameter(str(error), param_hint="FILE") from error
 
 
-def _read_inputs(files: tuple[str, ...], platform: str, profile: tuple[str, ...] = ()) -> Site:
+def _read_inputs(files: tuple[str, ...], options: SiteOptions) -> Site:
     """Parse the input files. Raises BadParameter or ScenarioError."""
     try:
-        return read_inputs(files, platform, profile)
+        return read_inputs(files, options)
     except InputFileError as error:
         raise click.BadParameter(str(error), param_hint="FILE") from error
 
@@ -208,12 +199,10 @@ def _is_earlier_output(name: str, output: Path) -> bool:
     return isinstance(tree, source.Mapping) and tree.get("scenario") is not None
 
 
-def _write(found: Site, output: Path | None, vlan: int | None) -> None:
+def _write(found: Site, output: Path | None) -> None:
     """Print a new scenario, write it, or update an existing one. Raises HostError and ScenarioError."""
     before, mark = _existing(output)
-    valid = valid_network(
-        found, vlan, Path() if output is None or is_stream(output) else output.parent, before
-    )
+    valid = valid_network(found, Path() if output is None or is_stream(output) else output.parent, before)
     counts = [_line_summary(configuration) for configuration in found.devices]
     if output is None:
         if len(assumed := valid.draft.assumptions) > MAX_SHOWN:  # the list at the end is too long to survey
@@ -227,7 +216,7 @@ def _write(found: Site, output: Path | None, vlan: int | None) -> None:
     else:
         text, notes, status = _recorded(text, valid.draft, found.devices), [], "written"
     if not is_stream(output):
-        text = with_origin(text, found.checksums, output.parent)
+        text = with_origin(text, found.checksums, output.parent, found.options.platform)
     write_output(output, mark + text.encode(_BYTE_ORDER_MARKS.get(mark, "utf-8")), option="-o")
     if assumptions := list(summarize(_assumptions_in(text))):
         notes += [f"assumptions (listed at the end of {output}):", *(f"  {line}" for line in assumptions)]
@@ -290,9 +279,9 @@ def _line_summary(configuration: Configuration) -> str:
     )
 
 
-def _write_json(found: Site, output: Path | None, vlan: int | None) -> None:
+def _write_json(found: Site, output: Path | None) -> None:
     try:
-        names = device_names(draft_network(found, vlan)) if found.devices else frozenset()
+        names = device_names(draft_network(found, found.options.vlan)) if found.devices else frozenset()
     except ScenarioError:  # the listing is still useful for finding the error
         names = frozenset()
     text = json.dumps([_data(configuration, names) for configuration in found.devices], indent=2)

@@ -10,7 +10,11 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from multicast_harness._internal.cli.configs.change_options import change_options, usage_errors
+from multicast_harness._internal.cli.configs.change_options import (
+    change_options,
+    usage_errors,
+    warn_of_unused_acceptances,
+)
 from multicast_harness._internal.cli.shared.bundled import InputPath
 from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.errors import ExitCode
@@ -137,6 +141,7 @@ def command(
 
     def print_result(result: Rehearsal) -> None:
         progress.clear()
+        warn_of_unused_acceptances(result.end_state)
         _print(result, wants_json=wants_json, show_all=show_all)
 
     try:

@@ -7,20 +7,20 @@ import json
 import sys
 from dataclasses import replace
 from pathlib import Path
+from typing import Any
 
 import click
 
 from multicast_harness._internal.api.diagnosing import DEFAULT_WITHIN_S, diagnose_case
 from multicast_harness._internal.cli.live.read import file_lines, painter, report_unrecognised
-from multicast_harness._internal.cli.shared.assumption_options import profile_option
 from multicast_harness._internal.cli.shared.bundled import InputPath
-from multicast_harness._internal.cli.shared.flow_option import flow_option
 from multicast_harness._internal.cli.shared.notices import (
     REPLICA_LIMITS,
     note_missing_kernel,
     show_preliminary,
 )
 from multicast_harness._internal.cli.shared.progress import ProgressLine
+from multicast_harness._internal.cli.shared.site_options import diagnosed_flow_option, site_options
 from multicast_harness._internal.cli.shared.write_fix_option import (
     check_fix_folder,
     print_next_step,
@@ -65,8 +65,8 @@ _FILE = click.Path(path_type=Path)
 
 @click.command(name="diagnose", help=_HELP)
 @click.argument("files", type=InputPath(readable=False), metavar="BUNDLE...", nargs=-1, required=True)
-@flow_option
-@profile_option
+@diagnosed_flow_option(has_needs=True)
+@site_options("platform", "vlan", "profile", "fencing", "ignore_needs")
 @click.option("--html", "page", type=_FILE, metavar="FILE", help="Write the case as a single HTML file.")
 @click.option(
     "--scenario",
@@ -103,11 +103,10 @@ def command(  # noqa: PLR0913  one parameter per option
     within_s: float,
     wants_json: bool,
     wants_all: bool,
-    flows: tuple[str, ...] = (),
     no_lab: bool = False,
     lab_within_s: float | None = None,
-    profile: tuple[str, ...] = (),
     fix_folder: Path | None = None,
+    **site: Any,
 ) -> ExitCode:
     """Diagnose the inputs, print the diagnosis, and write the requested files."""
     inputs = [Path(name) for name in files]
@@ -129,11 +128,10 @@ def command(  # noqa: PLR0913  one parameter per option
     try:
         case = diagnose_case(
             files,
-            flows=flows,
             within_s=within_s,
             lab=not no_lab,
             lab_within_s=lab_within_s,
-            profile=profile,
+            **site,
             on_progress=progress.set_activity,
             on_preliminary=on_preliminary,
         )

@@ -14,7 +14,7 @@ from dataclasses import replace
 import click
 
 from multicast_harness._internal.assumptions import MAX_SHOWN, Assumption, summarize
-from multicast_harness._internal.cli.shared.flow_option import flow_option
+from multicast_harness._internal.cli.shared.site_options import diagnosed_flow_option
 from multicast_harness._internal.diagnostics.diagnosis import Cause, Evidence
 from multicast_harness._internal.diagnostics.diagnosis.facts import Members
 from multicast_harness._internal.diagnostics.diagnosis.formatting import format_locations
@@ -65,7 +65,7 @@ Examples:
 
 @click.command(name="read", help=_EXAMPLES)
 @click.argument("files", metavar="FILE...", nargs=-1, required=True)
-@flow_option
+@diagnosed_flow_option(has_needs=False)
 @click.option("--json", "wants_json", is_flag=True, help="Print the result as JSON.")
 @click.option("--all", "wants_all", is_flag=True, help="List all facts, causes and unexplained lines.")
 def command(

@@ -27,13 +27,6 @@ alternatives_option = click.option(
     f"Defaults to {DEFAULT_ALTERNATIVES} (0 for check-change), or to {STRICT_ALTERNATIVES} with --strict. "
     "Use 0 to predict none.",
 )
-profile_option = click.option(
-    "--profile",
-    metavar="[SWITCH=]FILE",
-    multiple=True,
-    help="Use a profile from mcast calibrate for this switch, or for all switches of its platform. "
-    "Can be repeated.",
-)
 no_cache_option = click.option("--no-cache", is_flag=True, help="Do not read or write the prediction cache.")
 all_assumptions_option = click.option(
     "--all-assumptions", is_flag=True, help="List every assumption instead of a summary."

@@ -51,11 +51,11 @@ def assign_profiles(options: Iterable[str], switches: Iterable[Configuration]) -
     found: dict[str, MeasuredSwitch] = {}
     general: dict[str, MeasuredSwitch] = {}
     for option in options:
-        switch, _, file = ("", "", option) if Path(option).is_file() else option.rpartition("=")
-        profile = _read_measured(Path(file))
+        switch, file = split_option(option)
+        profile = _read_measured(file)
         for name in _select_switches(switch, file, profile, named):
             measured = MeasuredSwitch(
-                path=Path(file), profile=profile, configured=_configured_settings(named[name].device)
+                path=file, profile=profile, configured=_configured_settings(named[name].device)
             )
             earlier = (found if switch else general).setdefault(name, measured)
             if earlier.path != measured.path:
@@ -64,6 +64,17 @@ def assign_profiles(options: Iterable[str], switches: Iterable[Configuration]) -
                 )
                 raise ArgumentError(_PARAMETER, message)
     return general | found
+
+
+def split_option(option: str) -> tuple[str, Path]:
+    """Return the switch and the file of ``[SWITCH=]FILE``. The switch may be empty."""
+    switch, _, file = ("", "", option) if Path(option).is_file() else option.partition("=")
+    return (switch, Path(file)) if file else ("", Path(option))
+
+
+def format_option(switch: str, file: Path) -> str:
+    """Return ``[SWITCH=]FILE``."""
+    return f"{switch}={file.as_posix()}" if switch else file.as_posix()
 
 
 def _read_measured(path: Path) -> Profile:
@@ -78,7 +89,7 @@ def _read_measured(path: Path) -> Profile:
 
 
 def _select_switches(
-    switch: str, file: str, profile: Profile, named: Mapping[str, Configuration]
+    switch: str, file: Path, profile: Profile, named: Mapping[str, Configuration]
 ) -> list[str]:
     """Return the names of the switches that an option applies to, of which there is at least one."""
     candidates = [name for name in named if switch.lower() in {"", name.lower()}]
@@ -113,20 +124,30 @@ def with_measured_profiles(
 
     The paths of the profiles are relative to ``folder``, or absolute if it is None.
     """
-    switches, assumptions = [], list(draft.assumptions)
-    for switch in draft.switches:
-        own = measured.get(switch.name)
-        if own is None:
-            switches.append(switch)
-            continue
-        settings, added = measured_settings(switch.name, switch.settings, own, folder)
-        assumptions += added
-        switches.append(replace(switch, settings=settings))
-    return replace(draft, switches=tuple(switches), assumptions=tuple(assumptions))
+    settings = {switch.name: switch.settings for switch in draft.switches}
+    entries, assumptions = with_measured_entries(settings, measured, folder)
+    switches = tuple(replace(switch, settings=entries[switch.name]) for switch in draft.switches)
+    return replace(draft, switches=switches, assumptions=(*draft.assumptions, *assumptions))
 
 
-def measured_settings(
-    name: str, original: Mapping[str, Any], own: MeasuredSwitch, folder: Path | None = None
+def with_measured_entries(
+    switches: Mapping[str, Mapping[str, Any]],
+    measured: Mapping[str, MeasuredSwitch],
+    folder: Path | None = None,
+) -> tuple[dict[str, Any], list[Assumption]]:
+    """Return the ``switches`` section of a scenario with measured profiles, and the resulting assumptions."""
+    entries: dict[str, Any] = dict(switches)
+    assumptions: list[Assumption] = []
+    for name, entry in switches.items():
+        # A change may replace a switch with one of the same name, whose platform was not measured.
+        if name in measured and entry.get("profile") == measured[name].profile.platform:
+            entries[name], added = _measured_settings(name, entry, measured[name], folder)
+            assumptions += added
+    return entries, assumptions
+
+
+def _measured_settings(
+    name: str, original: Mapping[str, Any], own: MeasuredSwitch, folder: Path | None
 ) -> tuple[dict[str, Any], list[Assumption]]:
     """Return the scenario entry of a switch with its measured profile, and the resulting assumptions."""
     path = own.path.resolve()

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
+from typing import Any
 
 from multicast_harness._internal.assumptions import Assumption
 
@@ -196,7 +197,9 @@ class Draft:
     message_size: int | None = None
     """The size of the messages that fill the cluster's packets, or None if MTUs cannot matter."""
     fencing: str = ""
-    """The name of the cluster's guessed fencing policy, or an empty string."""
+    """The name of the cluster's fencing policy, or an empty string."""
+    specified_fencing: Mapping[str, Any] | None = None
+    """The ``fencing`` section for the policy that the user specified, or None if the policy is a guess."""
     needs_system_tool: bool = False
     """Whether a lab must run the installed corosync, because the built-in nodes would behave differently."""
     remarks: tuple[str, ...] = ()

@@ -266,7 +266,9 @@ def _traffic(draft: Draft) -> Iterator[str]:
         yield "    tool: system  # the firewalls would block the built-in quorum device, which uses UDP"
     if draft.message_size is not None:
         yield f"    size: {draft.message_size}  # messages that fill a packet test the MTUs on the path"
-    if draft.fencing:
+    if draft.specified_fencing:
+        yield f"    fencing: {_flow(draft.specified_fencing)}"
+    elif draft.fencing:
         yield f"    fencing: {draft.fencing}  # guessed; the policies are proxmox, pacemaker and sbd"
     if named := list(_links_by_name(draft)):
         yield f"    links: {{{', '.join(named)}}}  # the node list gives names instead of addresses"

@@ -243,6 +243,18 @@ def read_profile(path: Path) -> Profile:
     return _read(path, ())
 
 
+def inheritance_chain(path: Path) -> tuple[Path, ...]:
+    """Return a profile file and the custom files that it inherits from. Raises ScenarioError."""
+    read_profile(path)  # This rejects a missing base and a cycle.
+    chain: tuple[Path, ...] = (path,)
+    while True:
+        root = read(chain[-1])
+        base = root.get("inherits") if isinstance(root, Mapping) else None
+        if not isinstance(base, Scalar) or not is_file(base.text):
+            return chain
+        chain += (_base_file(base.text, chain),)
+
+
 def _read(path: Path, heirs: tuple[Path, ...]) -> Profile:
     """Read a profile file.
 

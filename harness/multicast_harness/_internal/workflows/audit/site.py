@@ -19,6 +19,7 @@ from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.tools import CorosyncUse
 from multicast_harness._internal.scenario.source import Data, closest
+from multicast_harness._internal.site_options import NO_FENCING
 from multicast_harness._internal.workflows.audit.model import Failure
 from multicast_harness._internal.workflows.trial import Edit, duration, edited, fencing_section
 
@@ -197,7 +198,7 @@ def read_site(
     policy = site.cluster.fencing
     if not fencing or (policy is not None and policy.kind.value == fencing):
         return site
-    section = fencing_section(fencing, site.cluster.device_sync_timeout_s)
+    section = None if fencing == NO_FENCING else fencing_section(fencing, site.cluster.device_sync_timeout_s)
     return _site(edited(site.variant, [(("traffic", name, "fencing"), section)]), name)
 
 

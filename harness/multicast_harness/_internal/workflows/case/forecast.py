@@ -86,7 +86,8 @@ def load_draft(valid: ValidDraft, *, replays: bool = False) -> LoadedVariant:
     draft = valid.draft
     kept = tuple(entry for entry in draft.assumptions if entry.code is not AssumptionCode.FENCING_POLICY)
     nodes = draft.nodes if replays else tuple(map(_brought_up, draft.nodes))
-    draft = replace(draft, nodes=nodes, tests_failover=False, fencing="", assumptions=kept)
+    fencing = draft.fencing if draft.specified_fencing else ""
+    draft = replace(draft, nodes=nodes, tests_failover=False, fencing=fencing, assumptions=kept)
     text = scenario_text(draft, (), max_speed=valid.speed)
     return load(Path("case.scenario.yaml"), text=text).variant(BASE)
 

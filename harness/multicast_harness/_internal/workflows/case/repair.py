@@ -165,7 +165,9 @@ class _FoundError(Exception):
 
 
 def _instructions(failing: Forecast, fixed: LoadedVariant, fix: Fix) -> CaseFix:
-    parts = commands_between(failing.variant.scenario, fixed.scenario, "", (failing.plan, fix.plan))
+    parts = commands_between(
+        failing.variant.scenario, fixed.scenario, "", (failing.plan, fix.plan), fixed.profiles
+    )
     notes = [move.about for move in fix.moves if move.about]
     notes += [f"{part.device}: {reason}" for part in parts for reason in part.steps.without]
     notes += [effect.reason for effect in unproven_effects(failing.variant, failing.plan, fix.plan)]

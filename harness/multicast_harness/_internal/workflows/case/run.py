@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import asdict, dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -24,6 +24,7 @@ from multicast_harness._internal.reporting.case import (
 )
 from multicast_harness._internal.reporting.diagram.model import GUESSED_PROFILE
 from multicast_harness._internal.scenario.cluster_config.corosync_rejections import RejectedConfigError
+from multicast_harness._internal.scenario.source import Data
 from multicast_harness._internal.secrets import redact
 from multicast_harness._internal.site.changes import SiteChange
 from multicast_harness._internal.terminal import replace_unprintable
@@ -51,6 +52,7 @@ from multicast_harness._internal.workflows.trial import OnProgress, TimedBatch
 from multicast_harness._internal.workflows.valid_draft import (
     ValidDraft,
     draft_site,
+    specified_fencing,
     valid_draft,
     with_profiles,
 )
@@ -73,6 +75,8 @@ class Case:
     simulation: Simulation = field(repr=False)
     replication: Replication | None = field(default=None, repr=False)
     replay: Replay | None = field(default=None, repr=False)
+    fencing: Mapping[str, Data] | None = field(default=None, repr=False)
+    """The ``fencing`` section of a scenario for the policy that the user specified."""
 
     @property
     def exit_code(self) -> ExitCode:
@@ -127,7 +131,7 @@ class Case:
         if replication and replication.investigation and (is_of_replica or replication.report.hypotheses):
             from multicast_harness._internal.workflows.case.replica.scenario import replica_scenario_text  # noqa: PLC0415  loads the lab code
 
-            return replica_scenario_text(replication.investigation, self.report)
+            return replica_scenario_text(replication.investigation, self.report, self.fencing)
         if self.replay is not None:
             raise NoScenarioError(f"the incident was not reproduced. {self.replay.report.text}")
         return regression_text(self.simulation, self.report)
@@ -169,6 +173,10 @@ def diagnose_site(
 
         on_progress("checking the needs of the cluster")
         simulation = with_configured_faults(simulation, site, reading)
+    if site.options.flows:
+        from multicast_harness._internal.workflows.case.named_needs import doubt_unmet_flows  # noqa: PLC0415  loads the change check
+
+        simulation = replace(simulation, doubts=(*simulation.doubts, *doubt_unmet_flows(site)))
     if simulation.findings or simulation.doubts:
         reading = apply_rules(material, predicted=simulation.findings, doubts=simulation.doubts)
     reading = require_health(reading)
@@ -288,6 +296,7 @@ class _LabStages:
             simulation=simulation,
             replication=replication,
             replay=replay,
+            fencing=specified_fencing(self.site),
         )
 
 
@@ -323,7 +332,7 @@ def _simulate(
     try:
         site.check()
         # The diagnosis reports the observed faults itself.
-        drafted = draft_site(site, None, site.input_assumptions) if site.devices else None
+        drafted = draft_site(site, site.options.vlan, site.input_assumptions) if site.devices else None
         valid = None if drafted is None else with_profiles(valid_draft(drafted, site.devices), site.measured)
         if valid is None or not _describes_network(valid):
             return not_attempted("the input contains no switch or node network configuration", observed)

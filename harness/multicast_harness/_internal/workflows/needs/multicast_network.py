@@ -10,7 +10,7 @@ from typing import Any
 from multicast_harness._internal.ingest.draft.hosts import uplinks
 from multicast_harness._internal.ingest.draft.hosts.path import HostPath
 from multicast_harness._internal.ingest.draft.hosts.vlan_bridges import HostBridge, host_bridge
-from multicast_harness._internal.ingest.draft.measured_profiles import measured_settings
+from multicast_harness._internal.ingest.draft.measured_profiles import with_measured_entries
 from multicast_harness._internal.ingest.draft.model import DraftNode
 from multicast_harness._internal.ingest.draft.site_network.builder import build_network
 from multicast_harness._internal.ingest.draft.site_network.hosts import Bundling, Host, OwnAddress, Uplink
@@ -89,10 +89,8 @@ class _NetworkWriter:
 
     def finish(self, subnet: IPv4Network | IPv6Network) -> dict[str, Any]:
         network = self._network
-        for name, measured in self._state.setting.measured.items():
-            if name in network.switches:
-                network.switches[name], _ = measured_settings(name, network.switches[name], measured)
-        section: dict[str, Any] = {"switches": network.switches, "links": network.links, "nodes": self._nodes}
+        switches, _ = with_measured_entries(network.switches, self._state.setting.measured)
+        section: dict[str, Any] = {"switches": switches, "links": network.links, "nodes": self._nodes}
         if subnet.version == 4:
             section["subnet"] = str(subnet)
         if network.has_loop:

@@ -34,7 +34,7 @@ from multicast_harness._internal.workflows.needs.cluster_versions import (
     resolve_clusters,
     version_assumptions,
 )
-from multicast_harness._internal.workflows.needs.flows import NamedFlow
+from multicast_harness._internal.workflows.needs.flows import NamedFlow, parse_named_flow
 from multicast_harness._internal.workflows.needs.interfaces import inactive_interfaces
 from multicast_harness._internal.workflows.needs.outside_hosts import (
     OutsideHosts,
@@ -81,9 +81,11 @@ def resolve_versions(
 ) -> Versions:
     """Return the state of each site. The first two sites are OLD and NEW, and further sites amend OLD.
 
-    ``fencing`` is a policy or "none", and is guessed by default. Raises NoClusterError and ArgumentError.
+    The other parameters default to the site options of OLD. Raises NoClusterError and ArgumentError.
     """
-    return _Resolver(sites, flows).resolve(fencing, frozenset(ignored))
+    options = sites[_OLD].options
+    resolver = _Resolver(sites, flows or tuple(map(parse_named_flow, options.flows)))
+    return resolver.resolve(fencing or options.fencing, frozenset(ignored or options.ignore_needs))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

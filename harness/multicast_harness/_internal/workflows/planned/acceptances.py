@@ -34,7 +34,7 @@ def intended_losses(change: SiteChange, old: Path, new: Path) -> list[Connectivi
     if not hosts and not any(ports.values()):
         return []
     try:
-        before, after = read_snapshots(old, new)
+        before, after = read_snapshots(old, new, options=change.options)
         check = ChangeCheck(before, after, needs=NeedOptions(checks_order=False))
         result = check.run(Batch(), lambda *_: None)
     except HarnessError:  # The rehearsal reports the same error.

@@ -21,6 +21,7 @@ from multicast_harness._internal.site.changes import (
     SwitchCommands,
 )
 from multicast_harness._internal.site.patches import apply_hunks
+from multicast_harness._internal.site_options import SiteOptions
 from multicast_harness._internal.terminal import replace_unprintable
 from multicast_harness._internal.workflows.emit.site_change import describe_test
 from multicast_harness._internal.workflows.planned import cluster, firewalld, firewalls
@@ -63,15 +64,17 @@ def apply_change(change: SiteChange, site: Site) -> SiteChange:
     if STDIN in site.arguments:
         problems.append("a part of the input is not a file")
     printable = tuple(replace_unprintable(redact(problem)) for problem in problems)
-    return replace(change, edits=tuple(edits), inputs=site.arguments, problems=printable)
+    return replace(
+        change, edits=tuple(edits), inputs=site.arguments, problems=printable, options=site.options
+    )
 
 
-def load_unchanged(checksums: Mapping[str, str]) -> Site:
+def load_unchanged(checksums: Mapping[str, str], options: SiteOptions) -> Site:
     """Load the inputs of an imported scenario. Raises InputFileError if one is missing or has changed."""
     for name in checksums:
         if not Path(name).exists():
             raise InputFileError(f"{name}, from which the scenario was imported, does not exist")
-    site = load_site(checksums)
+    site = load_site(checksums, options)
     for name, checksum in site.checksums.items():
         if checksum != checksums[name]:
             raise InputFileError(f"{name} has changed since the scenario was imported from it")

@@ -22,6 +22,7 @@ from multicast_harness._internal.output import (
 )
 from multicast_harness._internal.site.changes import FilePatch, SiteChange, SwitchCommands
 from multicast_harness._internal.site.patches import apply_hunks, format_patch
+from multicast_harness._internal.workflows.change_check.inputs.fix_options import copy_profiles
 from multicast_harness._internal.workflows.change_check.inputs.written_fix import (
     COMMANDS,
     INDEX,
@@ -91,7 +92,7 @@ def write_change(change: SiteChange, folder: Path) -> WrittenFix:
     if change.obstacles:
         raise UnwritableFixError(f"the fix cannot be written as files: {'; '.join(change.obstacles)}")
     check_folder(folder, change.inputs)
-    site = load_inputs(change.inputs)
+    site = load_inputs(change.inputs, change.options)
     members = {short_path(member.name): member for member in all_files(site.inputs)}
     files: dict[str, FolderFile] = {}
     originals: dict[str, str] = {}
@@ -106,8 +107,11 @@ def write_change(change: SiteChange, folder: Path) -> WrittenFix:
         suffix, text = _content(edit, member, name)
         files[name + suffix] = FolderFile(text)
     inputs = [os.path.relpath(Path(name).absolute(), folder.resolve()) for name in change.inputs]
-    index = FolderFile(FixIndex(inputs=inputs, originals=originals).as_text())
-    write_output_folder(folder, {**files, INDEX: index}, inputs=map(Path, change.inputs), option=OPTION)
+    options, profiles = copy_profiles(change.options)
+    index = FolderFile(FixIndex(inputs=inputs, originals=originals, options=options).as_text())
+    copies = {name: FolderFile(text) for name, text in profiles.items()}
+    content = {**files, **copies, INDEX: index}
+    write_output_folder(folder, content, inputs=map(Path, change.inputs), option=OPTION)
     old = Path(site.arguments[0]) if len(change.inputs) == 1 else folder / INDEX
     losses = intended_losses(change, old, folder)
     return WrittenFix(

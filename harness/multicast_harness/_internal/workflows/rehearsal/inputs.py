@@ -12,6 +12,7 @@ from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.ingest.bundles import InputFileError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.tickets.editor import Command
+from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
 from multicast_harness._internal.workflows.change_check.dependencies import LineDependencies
 from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import (
     load_snapshots,
@@ -128,13 +129,14 @@ def read_inputs(
     tickets: Sequence[CommandFile],
     procedure_files: Sequence[Path],
     on_progress: Callable[[str], None],
+    options: SiteOptions = NO_OPTIONS,
 ) -> RehearsalInputs:
     """Read OLD, NEW and the folders that the steps name. Raises HarnessError.
 
     With ``tickets``, NEW is the result of their commands. ``procedure_files`` lists the tickets and the file
     of steps, which may be stored in OLD or NEW although they configure nothing.
     """
-    loaded = load_snapshots(old, new)
+    loaded = load_snapshots(old, new, options)
     excluded = {path.resolve() for path in procedure_files}
 
     def parse(from_files: Collection[str]) -> RehearsalInputs:
@@ -148,7 +150,7 @@ def read_inputs(
         return RehearsalInputs(old=before, new=after, steps=steps, folders={}, tickets=tickets, edits=edits)
 
     inputs, hosts_from_files = _parse_with_regained_carriers(parse)
-    return replace(inputs, folders=_read_folders(old, steps, hosts_from_files))
+    return replace(inputs, folders=_read_folders(old, steps, hosts_from_files, options.platform))
 
 
 def _parse_with_regained_carriers(
@@ -177,14 +179,14 @@ def _parse_with_regained_carriers(
 
 
 def _read_folders(
-    old: Path, steps: Sequence[StepLine], hosts_from_files: Collection[str]
+    old: Path, steps: Sequence[StepLine], hosts_from_files: Collection[str], platform: str
 ) -> dict[str, IntermediateState]:
     """Read each folder that the steps name. Raises HarnessError."""
     folders = {}
     for step in steps:
         for name, path in step.sources.items():
             if name not in folders:
-                folders[name] = IntermediateState.read(old, path, from_files=hosts_from_files)
+                folders[name] = IntermediateState.read(old, path, hosts_from_files, platform)
     return folders
 
 

@@ -13,6 +13,7 @@ from itertools import islice
 from typing import Any
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.ingest.draft.measured_profiles import with_measured_entries
 from multicast_harness._internal.ingest.draft.site_network.builder import (
     SiteNetwork,
     build_network,
@@ -137,7 +138,9 @@ class RehearsalNetwork:
         layout = with_all_switches.layout()
         cards_on_switches = [card for card in self.cards if card not in self._peers]
         cables = {card: layout.cables[card] for card in cards_on_switches}
-        return build_network(replace(layout, cables=cables, vlans=self.vlans))
+        network = build_network(replace(layout, cables=cables, vlans=self.vlans))
+        switches, assumptions = with_measured_entries(network.switches, state.setting.measured)
+        return replace(network, switches=switches, assumptions=[*network.assumptions, *assumptions])
 
 
 def _earliest_switches(states: Sequence[SiteState]) -> dict[str, Switch]:

@@ -66,6 +66,8 @@ class Rehearsal:
     outcome: RehearsalOutcome
     end_state: ChangeReport
     unapplied: tuple[Unverified, ...]
+    notes: tuple[str, ...] = ()
+    """The remarks on the site options that a written fix has supplied."""
     assumptions: tuple[Assumption, ...]
     doubts: tuple[str, ...] = ()
     """Clauses that name the missing input, or the limits of the lab, on which a failure may depend."""
@@ -244,6 +246,7 @@ class Rehearsal:
 
     def _summary_lines(self, *, show_all: bool) -> Iterator[str]:
         yield self.verdict
+        yield from self.notes
         for runbook in self.runbooks:
             yield ""
             yield from runbook_text.overview_lines(runbook)
@@ -292,6 +295,7 @@ class Rehearsal:
             "verdict": self.verdict,
             "runbook": self.runbook.as_data(),
             "procedure": procedure,
+            "notes": list(self.notes),
             "end_state": self.end_state.as_data(),
             "unapplied": [asdict(item) for item in self.unapplied],
             "assumptions": [assumption.as_data() for assumption in self.assumptions],

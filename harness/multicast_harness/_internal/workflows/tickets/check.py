@@ -14,6 +14,7 @@ from multicast_harness._internal.ingest.tickets.content import Content, classify
 from multicast_harness._internal.ingest.tickets.editor import Command
 from multicast_harness._internal.ingest.tickets.reading import Ticket, find_device, read_ticket
 from multicast_harness._internal.ingest.tickets.status import LineStatus, Outcome, TicketLine
+from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
 from multicast_harness._internal.workflows.change_check.blame import Culprit
 from multicast_harness._internal.workflows.change_check.check_result import CheckResult
 from multicast_harness._internal.workflows.change_check.line_diff import Unverified
@@ -46,7 +47,7 @@ class CommandFile:
         return found
 
 
-def contains_commands(old: Path, new: Path) -> bool:
+def contains_commands(old: Path, new: Path, options: SiteOptions = NO_OPTIONS) -> bool:
     """Return whether ``new`` is a list of commands instead of the new version of ``old``.
 
     Raises InputFileError if it is part of a saved configuration.
@@ -55,7 +56,7 @@ def contains_commands(old: Path, new: Path) -> bool:
     text = _single_text(new) if new.is_file() and (old.is_file() or old.is_dir()) else None
     if not text or has_header(text):
         return False
-    switches = (file for file in load_site([old.as_posix()]).files if file.is_switch)
+    switches = (file for file in load_site([old.as_posix()], options).files if file.is_switch)
     running = [file.text for file in switches if file.path.resolve() != new.resolve()]
     content = classify_content(text, running) if running else Content.COMPLETE
     if content is Content.EXCERPT:

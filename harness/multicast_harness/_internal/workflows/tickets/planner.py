@@ -158,7 +158,9 @@ def _with_outputs(file: InputFile, settings: _Lines) -> _Lines:
 def _with_file(site: Site, original: InputFile, lines: _Lines, name: str) -> Site:
     """Return a copy of a site, in which a generated file replaces any version of the original file."""
     member = original.member.with_text("".join(f"{text}\n" for text, _ in lines))
-    edited = read_file(original.name, replace(member, name=name), site.parser, original)
+    edited = read_file(
+        original.name, replace(member, name=name), site.parser, original, platform=site.options.platform
+    )
     copy = replace(site)
     copy.files = [edited if file.name == original.name else file for file in site.files]
     return copy

@@ -150,13 +150,13 @@ def _import_site(
     if site.cluster is None:
         raise _NoReplayError("the input has no cluster configuration")
     site.check()
-    valid = with_profiles(valid_draft(draft_site(site, None, ()), site.devices), site.measured)
+    valid = with_profiles(valid_draft(draft_site(site, site.options.vlan, ()), site.devices), site.measured)
     variant = load_draft(without_guessed_snooping(valid), replays=True)
     network = ReplayNetwork(read_site(variant), site, reading.facts.traffic)
     logged = logged_outcome(incident, reading.facts.timeline, network)
     if not logged.losses:
         raise _NoReplayError("the logs do not show when the configured nodes lost each other")
-    if policy := _fencing_policy(valid.draft.fencing, incident, logged):
+    if site.options.fencing is None and (policy := _fencing_policy(valid.draft.fencing, incident, logged)):
         section = fencing_section(policy, network.cluster.device_sync_timeout_s)
         network = network.revised([(("traffic", network.cluster.name, "fencing"), section)])
     return network, logged

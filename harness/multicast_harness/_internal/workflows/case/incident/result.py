@@ -253,7 +253,9 @@ def _fix(trial: RemedyTrial, fault: ReplayRun, site: Site, omissions: Sequence[A
         rules = [(place, value) for place, value in trial.candidate.edits if place[3:4] == ("firewall",)]
         parts = commands_between(before.variant.scenario, edited(before.variant, rules).scenario)
         return replace(fix, steps=command_steps(parts))
-    parts = commands_between(before.variant.scenario, after.variant.scenario, "", (before.plan, after.plan))
+    parts = commands_between(
+        before.variant.scenario, after.variant.scenario, "", (before.plan, after.plan), after.variant.profiles
+    )
     fix = with_applied_change(replace(fix, steps=command_steps(parts)), site)
     return fix if fix.steps else replace(fix, steps=tuple(patch_steps(fix.change)))
 

@@ -83,7 +83,7 @@ def _switch_changes(investigation: Investigation) -> tuple[tuple[FixStep, ...], 
         return (), ()
     candidates = [change.on_switch for _, change in repairs if change.on_switch]
     fixed = apply_changes(imported.variant, candidates)
-    parts = commands_between(imported.variant.scenario, fixed.scenario)
+    parts = commands_between(imported.variant.scenario, fixed.scenario, profiles=fixed.profiles)
     steps = list(command_steps(parts))
     edits = list(site_change(parts).edits)
     # A setting for which the platform has no known command is described in words.

@@ -39,7 +39,9 @@ _MIN_PAUSE = "6s"
 """The shortest pause that a run can measure at the replica's message rate."""
 
 
-def replica_scenario_text(investigation: Investigation, report: CaseReport) -> str:
+def replica_scenario_text(
+    investigation: Investigation, report: CaseReport, fencing: Mapping[str, object] | None = None
+) -> str:
     """Return the scenario, after both of its variants have passed in a lab. Raises NoScenarioError."""
     injections = investigation.injections
     recovers_from_injection = injections.removal is not None and injections.removal.recovers
@@ -47,6 +49,8 @@ def replica_scenario_text(investigation: Investigation, report: CaseReport) -> s
         sections = _injected_fault(injections)
     else:
         sections = _restored_fault(investigation, report)
+    if fencing and CLUSTER in sections["traffic"]:
+        sections["traffic"][CLUSTER]["fencing"] = dict(fencing)
     sections["assumptions"] = [_without_empty(entry.as_data()) for entry in investigation.assumptions]
     # The long sections come last, so that the reader sees the fault and the fix first.
     bulk = {}

@@ -28,7 +28,10 @@ from multicast_harness._internal.ingest.cluster_inputs import cluster_difference
 from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
 from multicast_harness._internal.ingest.configs.pasted import with_host
 from multicast_harness._internal.ingest.configs.switches.port_model import keep_default_state
+from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.hosts.uplinks import is_host, names_in_path
+from multicast_harness._internal.ingest.draft.measured_profiles import MeasuredSwitch, assign_profiles
+from multicast_harness._internal.ingest.draft.progress import named_switches
 from multicast_harness._internal.ingest.edited_archives import (
     apply_edits,
     unchanged_outputs,
@@ -37,6 +40,7 @@ from multicast_harness._internal.ingest.file_keys import file_key
 from multicast_harness._internal.ingest.file_parser import FileParser, FileStatus, InputFile, digest_of
 from multicast_harness._internal.ingest.host_inputs import network_files
 from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
 from multicast_harness._internal.workflows.change_check.inputs.partial_site import complete_site
 from multicast_harness._internal.workflows.change_check.inputs.written_fix import (
     is_written_fix,
@@ -81,6 +85,7 @@ def read_snapshots(
     *,
     is_partial: bool = False,
     from_files: Collection[str] = (),
+    options: SiteOptions = NO_OPTIONS,
 ) -> tuple[Site, Site]:
     """Load the sites from before and after a change, and give both versions of a file the same name.
 
@@ -88,14 +93,16 @@ def read_snapshots(
     a written fix. The collected hosts in ``from_files`` are described by their files instead of their running
     state. An unchanged file is parsed only once. Raises HarnessError on failure.
     """
-    return parse_snapshots(*load_snapshots(old, new, is_partial=is_partial), on_progress, from_files)
+    return parse_snapshots(*load_snapshots(old, new, options, is_partial=is_partial), on_progress, from_files)
 
 
-def load_snapshots(old: Path, new: Path, *, is_partial: bool = False) -> tuple[Site, Site]:
+def load_snapshots(
+    old: Path, new: Path, options: SiteOptions = NO_OPTIONS, *, is_partial: bool = False
+) -> tuple[Site, Site]:
     """Load the files of both versions for ``parse_snapshots``. Raises HarnessError on failure."""
-    today = load_old(old)
+    today = load_old(old, options)
     is_fix = is_written_fix(new)
-    planned = load_written_fix(new, today) if is_fix else load_old(new)
+    planned = load_written_fix(new, today) if is_fix else load_old(new, options)
     if is_partial and not is_fix:
         part = replace(planned)  # The copy keeps the selection of the complete site uncached.
         part.check()
@@ -127,10 +134,24 @@ def parse_snapshots(
     planned.files = []
     for name, entry in new_entries.items():
         on_progress(name)
-        planned.files.append(_read_new_file(name, entry, old_files.get(name), planned.parser))
+        planned.files.append(_read_new_file(name, entry, old_files.get(name), planned))
     if not planned.files:
         _require_configuration(planned)
+    today.measured = planned.measured = _assign_profiles(today, planned)
     return today, planned
+
+
+def _assign_profiles(old: Site, new: Site) -> dict[str, MeasuredSwitch]:
+    """Return the measured profiles of the switches of OLD, and of those that the change adds."""
+    switches: dict[str, Configuration] = {}
+    for site in (old, new):
+        # ``Site.switches`` would cache its result, although the caller may still remove files.
+        configurations = [found for file in site.files for found in file.configurations]
+        for name, switch in named_switches(
+            found for found in configurations if found.platform.profile
+        ).items():
+            switches.setdefault(name, switch)
+    return assign_profiles(old.options.profile, switches.values())
 
 
 def _read_old_file(
@@ -140,11 +161,11 @@ def _read_old_file(
     if isinstance(entry, InputFile):
         return entry
     if not isinstance(new_entry, Member):
-        return read_file(name, entry, today.parser)
+        return read_file(name, entry, today.parser, platform=today.options.platform)
     if _is_same_digest(digest_of(entry), digest_of(new_entry)):
-        file = read_file(name, new_entry, planned.parser)
+        file = read_file(name, new_entry, planned.parser, platform=planned.options.platform)
     else:
-        file = read_file(name, entry, today.parser)
+        file = read_file(name, entry, today.parser, platform=today.options.platform)
     return _with_host_name(file, _common_name(entry, new_entry))
 
 
@@ -153,16 +174,14 @@ def _is_same_digest(old: bytes, new: bytes) -> bool:
     return bool(old) and old == new
 
 
-def _read_new_file(
-    name: str, entry: Member | InputFile, old: InputFile | None, parser: FileParser
-) -> InputFile:
+def _read_new_file(name: str, entry: Member | InputFile, old: InputFile | None, site: Site) -> InputFile:
     """Parse a file of NEW, unless its old version stands for it. Raises InputFileError."""
     if isinstance(entry, InputFile):
         file = entry
     elif old is not None and old.member is entry:
         file = old
     else:
-        file = read_file(name, entry, parser, old)
+        file = read_file(name, entry, site.parser, old, platform=site.options.platform)
     was_switch = old is not None and old.is_switch
     if was_switch and file.status in {FileStatus.UNRECOGNISED, FileStatus.OUTPUT}:
         message = f"{file.path} is no longer a switch configuration; save the device's configuration again"
@@ -170,13 +189,15 @@ def _read_new_file(
     return file
 
 
-def read_file(name: str, member: Member, parser: FileParser, earlier: InputFile | None = None) -> InputFile:
+def read_file(
+    name: str, member: Member, parser: FileParser, earlier: InputFile | None = None, *, platform: str = ""
+) -> InputFile:
     """Parse one configuration file, and return it under the key ``name``.
 
     ``earlier`` is the old version of the file. Editing the configuration of a switch does not change its
     platform, even if another platform then matches the text better, and a host keeps its name.
     """
-    file = parser.file(member)
+    file = parser.file(member, platform)
     if earlier is not None:
         file = _on_earlier_platform(file, member, earlier, parser)
         if earlier.is_switch and len(earlier.configurations) == len(file.configurations) == 1:
@@ -403,7 +424,7 @@ def _with_file_sets(site: Site) -> Iterator[Member]:
     members_by_folder: dict[str, list[Member]] = {}
     for member in site.selection.members:
         root = _file_set_root(member)
-        if root is not None and _is_host_file(site.parser.file(member)):
+        if root is not None and _is_host_file(site.parse(member)):
             members_by_folder.setdefault(root, []).append(member)
         elif not is_compared_separately(member):
             yield member

@@ -1,7 +1,7 @@
 """Read a folder that ``--write-fix`` has written, as the NEW version of the site that it was written for.
 
 The folder holds only the changed files, each as a whole file, a patch or a list of switch commands. Its index
-lists the inputs of the fix, and stands for them as OLD.
+lists the inputs of the fix, and stands for them as OLD. It also holds the site options.
 """
 
 from __future__ import annotations
@@ -23,12 +23,20 @@ from multicast_harness._internal.ingest.file_parser import FileParser, digest_of
 from multicast_harness._internal.ingest.load import Site, load_site
 from multicast_harness._internal.output import MANIFEST
 from multicast_harness._internal.site.patches import apply_hunks, parse_patch
+from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
+from multicast_harness._internal.workflows.change_check.inputs.fix_options import (
+    PROFILES,
+    combine_options,
+    options_as_data,
+    options_from_data,
+)
 from multicast_harness._internal.workflows.emit.differences import apply_commands, supports
 
 INDEX = "mcast-fix.json"
 PATCH, COMMANDS = ".patch", ".commands"
 """The suffixes of the files that describe a change to the file without the suffix."""
-_VERSION = 1
+_VERSION, _VERSION_WITH_OPTIONS = 1, 2
+"""A release that knows only the first version must reject a fix rather than ignore its options."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -37,10 +45,14 @@ class FixIndex:
 
     inputs: Sequence[str]
     originals: Mapping[str, str]
+    options: SiteOptions = NO_OPTIONS
+    """The site options. The paths of their profiles are relative to the folder."""
 
     def as_text(self) -> str:
         """Return the content of the index file."""
         data = {"version": _VERSION, "inputs": list(self.inputs), "originals": dict(self.originals)}
+        if options := options_as_data(self.options):
+            data |= {"version": _VERSION_WITH_OPTIONS, "options": options}
         return json.dumps(data, indent=2) + "\n"
 
     @classmethod
@@ -48,11 +60,12 @@ class FixIndex:
         """Parse an index file. Raises InputFileError."""
         try:
             data = json.loads(_read(path))
-            if data["version"] == _VERSION:
+            if data["version"] in {_VERSION, _VERSION_WITH_OPTIONS}:
                 # Both conversions raise TypeError for a value of the wrong type.
                 inputs = [os.fspath(name) for name in data["inputs"]]
                 originals = {**data["originals"]}
-                return cls(inputs=inputs, originals=originals)
+                options = options_from_data({**data.get("options", {})})
+                return cls(inputs=inputs, originals=originals, options=options)
         except (ValueError, KeyError, TypeError, RecursionError):
             pass
         raise InputFileError(f"{path} is damaged or has an unknown format; write the fix again")
@@ -63,19 +76,31 @@ def is_written_fix(path: Path) -> bool:
     return (path / INDEX).is_file()
 
 
-def load_old(path: Path) -> Site:
+def with_stored_options(given: SiteOptions, old: Path, new: Path | None) -> tuple[SiteOptions, list[str]]:
+    """Complete the site options if NEW is a written fix or OLD is its index. Raises InputFileError.
+
+    Also return the notes that tell the user which options come from the fix.
+    """
+    index = new / INDEX if new is not None and is_written_fix(new) else old
+    if index.name != INDEX:
+        return given, []
+    folder = index.resolve().parent if index.is_symlink() else index.parent
+    return combine_options(given, FixIndex.read(index).options, folder)
+
+
+def load_old(path: Path, options: SiteOptions) -> Site:
     """Load OLD, which may be the index of a written fix. Raises InputFileError."""
     if path.name != INDEX:
-        return load_site((path.as_posix(),))
+        return load_site((path.as_posix(),), options)
     index = FixIndex.read(path)
     folder = path.resolve().parent
-    return load_inputs([os.fspath(folder / name) for name in index.inputs])
+    return load_inputs([os.fspath(folder / name) for name in index.inputs], options)
 
 
-def load_inputs(names: Sequence[str]) -> Site:
+def load_inputs(names: Sequence[str], options: SiteOptions) -> Site:
     """Load several inputs as if they were the only files of their common folder. Raises InputFileError."""
     paths = [short_path(name) for name in names]
-    site = load_site(paths, skip_damaged=True)
+    site = load_site(paths, options, skip_damaged=True)
     if len(paths) == 1:
         return site
     absolute_paths = [os.path.abspath(path) for path in paths]  # noqa: PTH100
@@ -83,7 +108,7 @@ def load_inputs(names: Sequence[str]) -> Site:
     is_prefix_of_all = common == "." or all(path.startswith(f"{common}/") for path in paths)
     if not is_prefix_of_all:
         # Some inputs are in the current folder and others are not.
-        site = load_site([Path(path).absolute().as_posix() for path in paths], skip_damaged=True)
+        site = load_site([Path(path).absolute().as_posix() for path in paths], options, skip_damaged=True)
     return replace(site, arguments=(common,))
 
 
@@ -110,13 +135,13 @@ def load_written_fix(folder: Path, old: Site) -> Site:
     for path in sorted(folder.rglob("*")):
         name = path.relative_to(folder).as_posix()
         is_ignored = name in {INDEX, MANIFEST} or any(is_debris(part) for part in name.split("/"))
-        if is_ignored or not path.is_file():
+        if is_ignored or name.startswith(f"{PROFILES}/") or not path.is_file():
             continue
         target = name.removesuffix(path.suffix)
         describes_change = path.suffix in {PATCH, COMMANDS} and target in originals
         if describes_change:
             original = originals[target]
-            changed[target] = original.with_text(_apply(path, original, old.parser))
+            changed[target] = original.with_text(_apply(path, original, old))
         else:
             member = originals.get(name) or _added_file(name, originals)
             changed[name] = member.with_text(_read(path))
@@ -137,14 +162,14 @@ def _read(path: Path) -> str:
     return Member(name=path.as_posix(), opener=from_disk(path)).text()
 
 
-def _apply(path: Path, original: Member, parser: FileParser) -> str:
+def _apply(path: Path, original: Member, site: Site) -> str:
     """Return the text of a file after a patch or some switch commands."""
     if path.suffix == PATCH:
         try:
             return apply_hunks(original.text(), parse_patch(_read(path)))
         except ValueError as error:
             raise InputFileError(f"{path}: {error}; write the fix again") from error
-    configurations = parser.file(original).configurations
+    configurations = site.parse(original).configurations
     if len(configurations) != 1 or not supports(configurations[0]):
         raise InputFileError(f"{path}: commands cannot be applied to {original.name}")
     (switch,) = configurations
@@ -265,4 +290,4 @@ class _FileMover:
 
 
 def _is_switch(site: Site, member: Member) -> bool:
-    return not member.path and site.parser.file(member).is_switch
+    return not member.path and site.parse(member).is_switch

@@ -1,0 +1,51 @@
+"""Validate the parameters with which the functions of the API describe a site."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable
+
+from multicast_harness._internal.api.scenarios import FilePath
+from multicast_harness._internal.errors import ArgumentError
+from multicast_harness._internal.plan.types.fencing import FencingKind
+from multicast_harness._internal.scenario.source import closest
+from multicast_harness._internal.site_options import NO_FENCING, SiteOptions
+
+FENCING_POLICIES = (*(kind.value for kind in FencingKind), NO_FENCING)
+
+
+def parse_site_options(
+    *,
+    platform: str | None = "",
+    vlan: int | None = None,
+    profile: Iterable[FilePath] | FilePath = (),
+    fencing: str | None = None,
+    flows: Iterable[str] | str = (),
+    ignore_needs: Iterable[str] | str = (),
+) -> SiteOptions:
+    """Return the site options. Raises ArgumentError for an unknown platform or fencing policy."""
+    if platform and platform not in platform_names():
+        raise ArgumentError("platform", f"unknown platform {platform!r}{closest(platform, platform_names())}")
+    if fencing is not None and fencing not in FENCING_POLICIES:
+        message = f"unknown fencing policy {fencing!r}; use one of {', '.join(FENCING_POLICIES)}"
+        raise ArgumentError("fencing", message)
+    return SiteOptions(
+        platform=platform or "",
+        vlan=vlan,
+        profile=tuple(as_strings(profile)),
+        fencing=fencing,
+        flows=tuple(as_strings(flows)),
+        ignore_needs=tuple(as_strings(ignore_needs)),
+    )
+
+
+def platform_names() -> list[str]:
+    """Return the names of the configuration formats."""
+    from multicast_harness._internal.ingest.configs.read import PLATFORMS  # noqa: PLC0415  Scenarios need no parsers.
+
+    return [platform.name for platform in PLATFORMS]
+
+
+def as_strings(values: Iterable[FilePath] | FilePath) -> list[str]:
+    """Return one value or several values as a list of strings."""
+    return [os.fspath(value) for value in ([values] if isinstance(values, str | os.PathLike) else values)]

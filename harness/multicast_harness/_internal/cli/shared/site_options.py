@@ -1,0 +1,79 @@
+"""The options that describe a site. Each command selects those that apply to it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any, TypeVar
+
+import click
+
+from multicast_harness._internal.api.site_options import FENCING_POLICIES, platform_names
+from multicast_harness._internal.site.flows import SYNTAX
+from multicast_harness._internal.site_options import FLAGS
+
+_F = TypeVar("_F", bound=Callable[..., object])
+_NEED_SYNTAX = "tcp|udp:ADDRESS:PORT[,from=NODE][,size=BYTES]"
+_MULTICAST_HELP = (
+    f"Diagnose this multicast flow, specified as {SYNTAX}. Put an IPv6 group in brackets. The option "
+    "can be repeated. By default, the flows are taken from captures, memberships, sockets and routes."
+)
+
+
+class _PlatformChoice(click.Choice):  # type: ignore[type-arg]  # not generic before click 8.2
+    """The configuration formats. Listing them loads all parsers, so it is deferred until they are needed."""
+
+    def __init__(self) -> None:
+        self.case_sensitive = True
+
+    @property
+    def choices(self) -> list[str]:  # type: ignore[override]
+        return platform_names()
+
+
+_SETTINGS: dict[str, dict[str, Any]] = {
+    "platform": {
+        "type": _PlatformChoice(),
+        "help": "Platform of the configurations. Overrides automatic detection.",
+    },
+    "vlan": {"type": click.IntRange(1, 4094), "help": "The cluster's VLAN. Overrides automatic detection."},
+    "profile": {
+        "metavar": "[SWITCH=]FILE",
+        "multiple": True,
+        "help": "Use a profile from mcast calibrate for this switch, or for all switches of its platform. "
+        "Can be repeated.",
+    },
+    "fencing": {
+        "type": click.Choice(FENCING_POLICIES),
+        "help": "The software that fences the cluster's nodes. Overrides the guessed policy.",
+    },
+    "flows": {
+        "metavar": _NEED_SYNTAX,
+        "multiple": True,
+        "help": "Add a need: connections from the nodes to a server, or to each other in a subnet. "
+        "Can be repeated.",
+    },
+    "ignore_needs": {
+        "metavar": "NAME",
+        "multiple": True,
+        "help": "Leave out a need that the site does not have, such as ssh. Can be repeated.",
+    },
+}
+
+
+def site_options(*names: str) -> Callable[[_F], _F]:
+    """Return a decorator that adds the options for some fields of ``SiteOptions`` to a command."""
+
+    def add_options(command: _F) -> _F:
+        for name in reversed(names):
+            command = click.option(FLAGS[name], name, **_SETTINGS[name])(command)
+        return command
+
+    return add_options
+
+
+def diagnosed_flow_option(*, has_needs: bool) -> Callable[[_F], _F]:
+    """Return the ``--flow`` option of a diagnosis, which names multicast and, with ``has_needs``, needs."""
+    text = (
+        f"{_MULTICAST_HELP} A flow specified as {_NEED_SYNTAX} adds a need." if has_needs else _MULTICAST_HELP
+    )
+    return click.option(FLAGS["flows"], "flows", multiple=True, metavar="FLOW", help=text)
