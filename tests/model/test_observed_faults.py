@@ -131,7 +131,8 @@ def test_fix_is_unverified_if_the_model_misses_the_fault(tmp_path, capsys):
 
 def test_check_change_shows_an_old_fault_and_does_not_pass_a_new_one(tmp_path, capsys):
     healthy, broken = bundle(tmp_path / "a"), bundle(tmp_path / "b", {1: {LINKS: LINK_DOWN}})
-    assert execute(["check-change", broken, broken]) is ExitCode.PASSED
+    # No file contains the fault, so the predicted start contradicts the archives.
+    assert execute(["check-change", broken, broken]) is ExitCode.UNVERIFIED
     assert "link 0 is down" in capsys.readouterr().out
     assert execute(["check-change", healthy, broken]) is ExitCode.UNVERIFIED
 

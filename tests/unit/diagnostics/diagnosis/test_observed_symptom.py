@@ -6,7 +6,7 @@ import pytest
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import Direction
 from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.workflows.case.symptom import observe
+from multicast_harness._internal.workflows.health.observation import observe
 
 NOW_S = datetime(2025, 3, 3, 12, tzinfo=UTC).timestamp()
 MONTHS = 8_000_000

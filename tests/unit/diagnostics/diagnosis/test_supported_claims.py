@@ -16,7 +16,7 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactInd
 from multicast_harness._internal.diagnostics.diagnosis.fact_types import hosts as h
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import NodeLog
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import RunningDaemons
-from multicast_harness._internal.workflows.case.symptom import observe
+from multicast_harness._internal.workflows.health.observation import observe
 
 NODES = ("n1", "n2")
 

@@ -20,8 +20,8 @@ from multicast_harness._internal.site.changes import FilePatch, SiteChange, Swit
 from multicast_harness._internal.workflows.case.change import patch_steps
 from multicast_harness._internal.workflows.case.reading import Reading, is_only_configuration
 from multicast_harness._internal.workflows.case.site_needs import SiteNeeds, describe_needs
-from multicast_harness._internal.workflows.case.symptom import observe
 from multicast_harness._internal.workflows.emit.site_change import describe_test
+from multicast_harness._internal.workflows.health.observation import observe
 from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses
 from multicast_harness._internal.workflows.planned.apply import apply_change

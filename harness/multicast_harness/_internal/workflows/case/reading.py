@@ -29,7 +29,7 @@ from multicast_harness._internal.ingest.bundles import STDIN, Inputs, MemberKind
 from multicast_harness._internal.ingest.material import LineKey, Material
 from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput
 from multicast_harness._internal.terminal import replace_unprintable
-from multicast_harness._internal.workflows.case.symptom import observe
+from multicast_harness._internal.workflows.health.observation import observe
 
 _ESSENTIAL_COMMANDS = (
     "ip ",

@@ -46,7 +46,7 @@ from multicast_harness._internal.workflows.case.simulation import (
     not_attempted,
     simulate,
 )
-from multicast_harness._internal.workflows.case.symptom import observe
+from multicast_harness._internal.workflows.health.observation import observe
 from multicast_harness._internal.workflows.health.symptom import Symptom
 from multicast_harness._internal.workflows.trial import OnProgress, TimedBatch
 from multicast_harness._internal.workflows.valid_draft import (

@@ -17,7 +17,8 @@ from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.workflows.needs.assessment import Assessment, NeedResult
 from multicast_harness._internal.workflows.needs.catalogue import QUORUM, SSH
 from multicast_harness._internal.workflows.needs.delivery import Health
-from multicast_harness._internal.workflows.needs.interfaces import inactive_interfaces
+from multicast_harness._internal.workflows.needs.evidence import listing_of
+from multicast_harness._internal.workflows.needs.running_state import unusable_interfaces
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.needs.versions import resolve_versions
 from multicast_harness._internal.workflows.planned.folder import planned_site
@@ -92,20 +93,9 @@ class SiteNeeds:
     def _with_down_interfaces(self, host: Host) -> Host:
         if host.configuration is None:
             return host
-        listed: dict[str, Interface] = {}
-        for interface in self._listed or ():
-            if match_device_name(self.site.aliases.get(interface.where, interface.where), [host.name]):
-                listed |= dict.fromkeys((interface.name, *interface.altnames), interface)
-        down = {*host.down, *(card.name for card in self._unplugged if card.host == host.name)}
-        for name in inactive_interfaces(host.configuration, None):
-            if name not in listed or not listed[name].is_working:
-                down.add(name)
-        for uplink in host.uplinks.values():
-            for name in uplink.cards:
-                card = listed.get(name)
-                if listed and (card is None or (card.is_enabled and not card.is_working)):
-                    down.add(name)
-        return replace(host, down=frozenset(down))
+        listing = listing_of(host.name, self._listed or (), self.site)
+        unplugged = {card.name for card in self._unplugged if card.host == host.name}
+        return replace(host, down=host.down | unplugged | unusable_interfaces(host, listing, self.state))
 
 
 def _unusual_cards(state: SiteState, nodes: Collection[str]) -> list[Card]:

@@ -88,6 +88,7 @@ from multicast_harness._internal.workflows.change_check.unverified_lines import 
     unverified_files,
     unverified_settings,
 )
+from multicast_harness._internal.workflows.needs.start_comparison import start_mismatches
 from multicast_harness._internal.workflows.needs.workload import unicast_transport
 
 _MAX_SIMULATIONS = 20
@@ -326,6 +327,8 @@ class ChangeCheck:
         findings += dependencies.doubts([self.needs.new])
         if self._options.checks_order:
             findings += self.needs.precautions()
+            is_repaired = self.needs.comparison.keeps_quorum
+            findings += start_mismatches(self.needs.before, self._before, keeps_connections=is_repaired)
         return findings
 
     def _check_cluster(self, campaign: Batch) -> ClusterComparison | None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
@@ -19,6 +19,7 @@ from multicast_harness._internal.workflows.needs.flows import NamedFlow
 from multicast_harness._internal.workflows.needs.reloading import (
     reload_rejection,
 )
+from multicast_harness._internal.workflows.needs.running_state import with_listed_interfaces
 from multicast_harness._internal.workflows.needs.state import SiteState, cluster_nodes
 from multicast_harness._internal.workflows.needs.versions import Versions, resolve_versions
 
@@ -40,7 +41,7 @@ class NeedOptions:
     """The user's additions to the needs, and the needs to leave out.
 
     With ``require_healthy``, the result also depends on the parts of the site that do not change.
-    Without ``checks_order``, the caller checks the order of the steps, and the loss while they are applied.
+    Without ``checks_order``, the caller checks the start, the order of the steps, and the loss during them.
     With it, ``order_check`` searches for a safe order. The rehearsal provides that function.
     Without ``simulates_networks``, the caller also finds the lasting loss of multicast.
     With ``tolerates_restarts``, a temporary loss after a hypothetical switch restart is only noted.
@@ -241,6 +242,7 @@ def check_needs(old: Site, new: Site, fencing: str | None, options: NeedOptions)
                 message = f"the needs of the cluster are unknown, because {error}"
                 raise ArgumentError(parameter, message) from error
         return None
+    versions = replace(versions, states=with_listed_interfaces(versions.states, old))
     return NeedsCheck(versions, cluster_file_name(old, new), options.order_check)
 
 

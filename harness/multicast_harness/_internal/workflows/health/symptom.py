@@ -75,6 +75,8 @@ class Symptom:
     """The nodes on which corosync started around the current incident, while other nodes kept running."""
     newer_rings: Mapping[str, View] = field(default_factory=dict)
     """The last logged ring of each node whose status still shows all nodes, although that ring is smaller."""
+    unicast_probes: frozenset[tuple[str, str]] = frozenset()
+    """The senders and receivers between which a probe lost multicast, but received its unicast replies."""
 
     @property
     def is_split(self) -> bool:

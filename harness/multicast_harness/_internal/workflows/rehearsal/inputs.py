@@ -20,9 +20,13 @@ from multicast_harness._internal.workflows.change_check.inputs.snapshot_files im
 )
 from multicast_harness._internal.workflows.change_check.needs_check import NeedOptions, cluster_file_name
 from multicast_harness._internal.workflows.needs.cluster_versions import NoClusterError
+from multicast_harness._internal.workflows.needs.running_state import (
+    cards_without_carrier,
+    hosts_that_regain_carrier,
+)
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.needs.versions import resolve_versions
-from multicast_harness._internal.workflows.rehearsal import lost_carriers, ticket_steps
+from multicast_harness._internal.workflows.rehearsal import ticket_steps
 from multicast_harness._internal.workflows.rehearsal.given_steps import StepLine, given_procedure
 from multicast_harness._internal.workflows.rehearsal.intermediate_states import (
     IntermediateState,
@@ -161,7 +165,7 @@ def _parse_with_regained_carriers(
     ``parse`` takes the hosts that must be built without their running state.
     """
     as_collected = parse(())
-    cards_by_host = lost_carriers.cards_without_carrier(as_collected.old)
+    cards_by_host = cards_without_carrier(as_collected.old)
     if not cards_by_host or not _shuts_down_any_port(as_collected.old):
         return as_collected, set()
 
@@ -170,7 +174,7 @@ def _parse_with_regained_carriers(
     regaining_hosts: set[str] = set()
     with suppress(HarnessError):  # Resolving the original inputs reports the same error.
         old, new = resolve_versions((as_configured.old, as_configured.new)).states
-        regaining_hosts = lost_carriers.hosts_that_regain_carrier(cards_by_host, old, new)
+        regaining_hosts = hosts_that_regain_carrier(cards_by_host, old, new)
     if not regaining_hosts:
         return as_collected, regaining_hosts
     if regaining_hosts == cards_by_host.keys():

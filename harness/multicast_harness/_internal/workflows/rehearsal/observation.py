@@ -19,10 +19,12 @@ from multicast_harness._internal.analysis.verdicts.redundancy import (
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.text import join_names
-from multicast_harness._internal.workflows.health.measurement import measure_health
+from multicast_harness._internal.workflows.health.measurement import RunHealth, measure_health
+from multicast_harness._internal.workflows.health.symptom import Symptom
 from multicast_harness._internal.workflows.needs.assessment import Assessment, NeedResult
 from multicast_harness._internal.workflows.needs.catalogue import QUORUM, QUORUM_DEVICE
 from multicast_harness._internal.workflows.needs.delivery import Health
+from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses
 from multicast_harness._internal.workflows.rehearsal.lab_daemon import has_hidden_split
 from multicast_harness._internal.workflows.rehearsal.network import uses_multicast
 from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of, link_needs
@@ -72,6 +74,8 @@ class StepResult:
     """Whether no node worked before the step, so that the step cannot interrupt anything."""
     working: frozenset[str] = frozenset()
     """The nodes that a run has shown to form one membership with quorum after the step."""
+    symptom: Symptom | None = None
+    """The health that a run has shown before the first step. It is None for a step and for a prediction."""
 
 
 def predict(slots: Sequence[Slot], assessments: Sequence[Assessment]) -> list[StepResult]:
@@ -138,6 +142,8 @@ class Observer:
         for index, predicted in enumerate(predictions):
             working = self._working(predicted.slot)
             result = self._observe(predicted, working)
+            if index == 0:
+                result = replace(result, symptom=self._symptom(predicted.slot))
             self._excused -= working
             yield result
             if result.fenced and self._scenario.fences:
@@ -145,18 +151,43 @@ class Observer:
                 yield from predictions[index + 1 :]
                 return
 
-    def _working(self, slot: Slot) -> set[str]:
-        """Return the nodes that work just before a step is checked. No node works during a split brain."""
+    def _health(self, slot: Slot) -> RunHealth:
+        """Measure the health of the cluster just before a step is checked."""
         state = slot.transition.after
-        # A node that misses multicast keeps the other nodes forming new rings, with quiet periods in between.
-        may_flap = uses_multicast(state) and not assessment_of(state).membership.is_whole
-        recovery_s = new_ring_s(state) if may_flap else _RECOVERY_S
+        recovery_s = new_ring_s(state) if _may_flap(state) else _RECOVERY_S
         length_s = self._availability.regular_s + recovery_s
         from_s = max(slot.at_s, slot.check_s - length_s)
         names = {node: node for node in self._cluster.hosts}
-        health = measure_health(self._history, self._cluster, (from_s, slot.check_s), names)
+        return measure_health(self._history, self._cluster, (from_s, slot.check_s), names)
+
+    def _symptom(self, slot: Slot) -> Symptom:
+        """Return the health of the nodes of a slot's state. The lab also has the nodes that join later."""
+        state, health = slot.transition.after, self._health(slot)
+        views = {node: view for node, view in health.symptom.views.items() if node in state.running}
+        is_stalled = False
+        for node, view in views.items():
+            has_new_ring = len(health.views[node]) > 1
+            # A node without quorum may deliver nothing, which does not show that the ring is unstable.
+            is_stalled |= has_new_ring or (bool(view.is_quorate) and node in health.stalled)
+        has_server = {}
+        if state.config.quorum.device is not None:
+            without_vote = without_device_vote(self._history, self._cluster, slot.check_s)
+            has_server = {node: node not in without_vote for node in views}
+        links = {node: down for node, down in health.symptom.links.items() if node in views}
+        return Symptom(
+            size=len(state.files),
+            views=views,
+            links={node: _configured_links(down, state) for node, down in links.items()},
+            stopped=tuple(node for node in state.files if node not in views),
+            is_stalled=is_stalled,
+            has_server=has_server,
+        )
+
+    def _working(self, slot: Slot) -> set[str]:
+        """Return the nodes that work just before a step is checked. No node works during a split brain."""
+        state, health = slot.transition.after, self._health(slot)
         working = {node for node in state.running if health.is_working(node)}
-        is_flapping = may_flap and health.symptom.is_stalled
+        is_flapping = _may_flap(state) and health.symptom.is_stalled
         if is_flapping or self._is_split(slot, working):
             return set()
         return working
@@ -453,6 +484,16 @@ class Observer:
                 names.append(name)
         names += predict_interruption(slot.transition).needs
         return tuple(name for name in dict.fromkeys(names) if name != QUORUM)
+
+
+def _configured_links(links: Iterable[DownLink], state: SiteState) -> frozenset[DownLink]:
+    """Return the links that exist in a state, without those that later steps add."""
+    return frozenset(link for link in links if link.link in link_addresses(state.config, link.peer))
+
+
+def _may_flap(state: SiteState) -> bool:
+    """Return whether a node misses multicast, so that the others form new rings between quiet periods."""
+    return uses_multicast(state) and not assessment_of(state).membership.is_whole
 
 
 def _longest_s(periods: Mapping[str, Sequence[_Period]], nodes: Iterable[str]) -> float:

@@ -1,7 +1,7 @@
 """Give the hosts of a rehearsal the state that their archives record.
 
 No parsed network configuration contains the kernel settings and the policy routing, so they stay the same
-throughout a rollout. The archives also show each node's corosync.conf, and whether corosync is running.
+throughout a rollout. The archives also show the state of the interfaces and of corosync.
 """
 
 from __future__ import annotations
@@ -10,14 +10,12 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from multicast_harness._internal.ingest.bundles.limits import InputFileError
-from multicast_harness._internal.ingest.cluster_inputs import cluster_differences
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host, PolicyRoute, RecordedState
 from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 from multicast_harness._internal.site.names import match_device_name
-from multicast_harness._internal.workflows.needs.cluster_versions import resolve_clusters
-from multicast_harness._internal.workflows.needs.state import SiteState, cluster_nodes
+from multicast_harness._internal.workflows.needs.running_state import with_daemons, with_listed_interfaces
+from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.needs.versions import Versions
 from multicast_harness._internal.workflows.rehearsal.links import WHOLE_HOST
 from multicast_harness._internal.workflows.replica.kernel_state.comparison import HostNetworkState
@@ -33,8 +31,9 @@ def with_recorded_state(versions: Versions, old: Site) -> Versions:
     """Return the versions with the state that the archives of OLD record for each host."""
     host_names = list(versions.states[0].hosts)
     recorded = _recorded_states(old, host_names)
-    old_state, *later_states = [_with_recorded_hosts(state, recorded) for state in versions.states]
-    return replace(versions, states=(_with_recorded_daemons(old_state, old), *later_states))
+    states = with_listed_interfaces(versions.states, old)
+    old_state, *later_states = [_with_recorded_hosts(state, recorded) for state in states]
+    return replace(versions, states=(with_daemons(old_state, old), *later_states))
 
 
 def _recorded_states(site: Site, host_names: list[str]) -> dict[str, RecordedState]:
@@ -58,49 +57,6 @@ def _with_recorded_hosts(state: SiteState, recorded: Mapping[str, RecordedState]
         if hosts[name].configuration is not None:
             hosts[name] = replace(hosts[name], recorded=recorded[name])
     return replace(state, hosts=hosts)
-
-
-def _with_recorded_daemons(state: SiteState, old: Site) -> SiteState:
-    """Return the state of OLD with each node's own corosync.conf, and without the stopped daemons."""
-    deviating = _deviating_configs(state, old)
-    stopped = {_node_of(host, state, old) for host in old.stopped_hosts}
-    if not deviating and not stopped:
-        return state
-    # The first file stands for the whole cluster, so the usual file comes first.
-    files = {node: config for node, config in state.files.items() if node not in deviating}
-    files.update(deviating)
-    running = {}
-    for node in state.running:
-        is_listed_in_own_file = node in cluster_nodes(files[node])
-        if is_listed_in_own_file and node not in stopped:
-            running[node] = files[node]
-    return replace(state, files=files, running=running)
-
-
-def _deviating_configs(state: SiteState, old: Site) -> dict[str, ClusterConfig]:
-    """Return the configuration of each node whose corosync.conf differs from the usual one."""
-    configs = {}
-    differing = {difference.file for difference in cluster_differences(old.files)}
-    for file in old.files:
-        node = _node_of(file.member.host, state, old)
-        if not node or file.member.name not in differing:
-            continue
-        # The file is resolved as the new version of a site that has no other corosync.conf.
-        remaining_files = []
-        for site_file in old.files:
-            is_other_cluster_file = site_file.cluster is not None and site_file is not file
-            if not is_other_cluster_file:
-                remaining_files.append(site_file)
-        with_this_file = replace(old)
-        with_this_file.files = remaining_files
-        _usual_config, own_config = resolve_clusters([old, with_this_file])
-        configs[node] = own_config
-    return configs
-
-
-def _node_of(host: str, state: SiteState, site: Site) -> str:
-    """Return the node to which the host name of an archive refers, or an empty string."""
-    return match_device_name(site.aliases.get(host, host), list(state.files))
 
 
 def _recorded_state(host_state: HostNetworkState) -> RecordedState:

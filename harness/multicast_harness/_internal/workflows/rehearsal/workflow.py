@@ -34,6 +34,7 @@ from multicast_harness._internal.workflows.rehearsal.rehearser import (
 )
 from multicast_harness._internal.workflows.rehearsal.result import NOT_YET_REHEARSED, Rehearsal
 from multicast_harness._internal.workflows.rehearsal.schedule import Slot
+from multicast_harness._internal.workflows.rehearsal.start import compare_start
 from multicast_harness._internal.workflows.rehearsal.step_dependencies import step_dependencies
 from multicast_harness._internal.workflows.replica.budget import Budget
 from multicast_harness._internal.workflows.replica.scenario_runs import ScenarioRuns
@@ -182,6 +183,9 @@ def _result(
         *step_dependencies(rollout, trial, request.end_state),
     )
     doubts = list(_doubts(outcome.main))
+    mismatches = compare_start(trial, rollout.inputs.old)
+    if mismatches:
+        doubts.append("this result comes from a start that contradicts the output of the nodes")
     if request.lab and not outcome.main.is_rehearsed:
         doubts.append("this is a prediction that no lab has confirmed")
     if not trial.is_rehearsed and not why_derived:
@@ -191,7 +195,7 @@ def _result(
         end_state=request.end_state,
         unapplied=tuple(dict.fromkeys(unapplied)),
         doubts=tuple(doubts),
-        assumptions=tuple(dict.fromkeys(_assumptions(request, trial, why_derived))),
+        assumptions=tuple(dict.fromkeys((*mismatches, *_assumptions(request, trial, why_derived)))),
     )
     return rehearsal.with_obstacles()
 

@@ -27,8 +27,8 @@ from multicast_harness._internal.ingest.bundles.file_sets import (
 from multicast_harness._internal.ingest.cluster_inputs import cluster_differences
 from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
 from multicast_harness._internal.ingest.configs.pasted import with_host
-from multicast_harness._internal.ingest.configs.switches.port_model import keep_default_state
 from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.configs.switches.port_model import keep_default_state
 from multicast_harness._internal.ingest.draft.hosts.uplinks import is_host, names_in_path
 from multicast_harness._internal.ingest.draft.measured_profiles import MeasuredSwitch, assign_profiles
 from multicast_harness._internal.ingest.draft.progress import named_switches

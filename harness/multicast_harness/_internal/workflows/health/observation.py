@@ -21,6 +21,7 @@ from multicast_harness._internal.diagnostics.diagnosis.incidents.current_state i
     starved_nodes,
 )
 from multicast_harness._internal.diagnostics.diagnosis.incidents.types import Timeline
+from multicast_harness._internal.diagnostics.diagnosis.patterns import NEGLIGIBLE_LOSS
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import stopped_hosts
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import (
     link_directions,
@@ -33,6 +34,32 @@ _SAME_MEMBERSHIP_S = 3.0
 
 def observe(index: FactIndex) -> Symptom:
     """Return the observed symptom from the status commands, or else from the logs and probes."""
+    symptom = _observe_cluster(index)
+    if symptom.has_cluster_fault:
+        return symptom
+    earlier = _status_views(index, [seen for seen in index.all(ClusterSeen) if not seen.is_complete])
+    views = _worst_views(index.timeline) or earlier
+    past = replace(symptom, views=views, links={}, directions={}, is_past=True)
+    if past.has_cluster_fault and not symptom.stopped:
+        return past
+    return replace(symptom, probes=dict(_probes(index)), is_disturbed=index.has_symptoms)
+
+
+def observe_present(index: FactIndex) -> Symptom:
+    """Return the latest state that the input shows. Unlike ``observe``, ignore incidents that have ended."""
+    symptom = _observe_cluster(index)
+    if not symptom.is_split and not latest_status(index.facts):
+        symptom = replace(symptom, views={})  # A log may end before a fault begins.
+    name_of = index.traffic.name_of
+    with_unicast = set()
+    for pair in index.pairs:
+        if pair.node and pair.has_outage and pair.unicast is not None and pair.unicast.loss < NEGLIGIBLE_LOSS:
+            with_unicast.add((name_of(pair.peer), name_of(pair.node)))
+    return replace(symptom, probes=dict(_probes(index)), unicast_probes=frozenset(with_unicast))
+
+
+def _observe_cluster(index: FactIndex) -> Symptom:
+    """Return the state of the cluster according to the latest status, or else to the end of the logs."""
     timeline = index.timeline
     # A killed daemon logs nothing, so its last logged membership is out of date.
     stopped = tuple(filter(None, stopped_hosts(index)))
@@ -67,13 +94,7 @@ def observe(index: FactIndex) -> Symptom:
     )
     if symptom.has_cluster_fault:
         return replace(symptom, newer_rings=_newer_rings(timeline, symptom))
-    if any(map(_lacks_vote, latest_status(index.facts))):
-        symptom = replace(symptom, lacks_device=True)
-    earlier = _status_views(index, [seen for seen in index.all(ClusterSeen) if not seen.is_complete])
-    past = replace(symptom, views=_worst_views(timeline) or earlier, links={}, directions={}, is_past=True)
-    if past.has_cluster_fault and not stopped:
-        return past
-    return replace(symptom, probes=dict(_probes(index)), is_disturbed=index.has_symptoms)
+    return replace(symptom, lacks_device=any(map(_lacks_vote, latest_status(index.facts))))
 
 
 def _newer_rings(timeline: Timeline, symptom: Symptom) -> dict[str, View]:

@@ -1,0 +1,35 @@
+"""The start of a rehearsal's lab is compared with the archives."""
+
+import shutil
+
+import pytest
+from multicast_harness import rehearse
+from multicast_harness._internal.assumptions import AssumptionCode
+
+from tests.collected_sites import DOWN, INTERFACES, interfaces_file, listings, write_fix, write_site
+
+pytestmark = [
+    pytest.mark.lab,
+    pytest.mark.slow,
+    pytest.mark.usefixtures("kernel"),
+    pytest.mark.skipif(
+        not shutil.which("corosync", path="/usr/sbin"),
+        reason="corosync is not installed; fix: sudo .ci/install corosync",
+    ),
+]
+
+
+@pytest.mark.parametrize(("isolated", "status"), [(3, "passed"), (2, "unverified")])
+def test_repair_passes_only_if_the_lab_starts_with_the_observed_fault(tmp_path, isolated, status):
+    missing_auto = {INTERFACES: interfaces_file(3, starts=False), **listings(3, DOWN)}
+    others = [number for number in (1, 2, 3) if number != isolated]
+    old = write_site(tmp_path / "old", [others, [isolated]], {3: missing_auto})
+    new = write_fix(tmp_path / "new", {f"n3{INTERFACES}": interfaces_file(3)})
+
+    result = rehearse(old, new)
+
+    assert result.runbook.trial.results[0].symptom.views["n3"].count == 1
+    assert result.need_states[0] == ("quorum", "broken", "healthy")
+    codes = {assumption.code for assumption in result.assumptions}
+    assert (AssumptionCode.START_MISMATCH in codes) == (status == "unverified")
+    assert result.status == status, result.verdict
