@@ -10,7 +10,7 @@ import pytest
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.workflows.audit import coverage
+from multicast_harness._internal.verdict import Claim, Context, can_hide_failure
 from multicast_harness._internal.workflows.audit.failures import Inventory, pairs_of
 from multicast_harness._internal.workflows.audit.model import AuditStatus, Severity
 from multicast_harness._internal.workflows.audit.run import audit
@@ -212,7 +212,7 @@ def test_peer_link_member_is_doubted_only_if_mlag_ports_share_a_vlan_with_other_
 def test_importer_guess_can_hide_a_failure():
     guess = "assumptions: [{kind: guess, file: corosync.conf, reason: link 1 is placed on sw2}]"
     found = read_site(site(REDUNDANT, TWO_LINKS, guess))
-    assert [coverage.can_hide_failure(item, found) for item in found.plan_for(None).assumptions] == [
+    assert [can_hide_failure(item, Context(Claim.AUDIT)) for item in found.plan_for(None).assumptions] == [
         True,
         False,
     ]
@@ -222,9 +222,9 @@ def test_guessed_fencing_policy_is_a_doubt_only_if_another_policy_would_fence():
     guess = "assumptions: [{kind: guess, code: fencing-policy, file: a, reason: sbd}]"
     found = read_site(site(REDUNDANT, TWO_LINKS, guess))
     item = found.plan_for(None).assumptions[0]
-    assert coverage.can_hide_failure(item, found, depends_on_policy=True)
-    assert not coverage.can_hide_failure(item, found, depends_on_policy=False)
-    assert not coverage.can_hide_failure(item.with_parameters(evidence="strong"), found)
+    assert can_hide_failure(item, Context(Claim.AUDIT, depends_on_policy=True))
+    assert not can_hide_failure(item, Context(Claim.AUDIT, depends_on_policy=False))
+    assert not can_hide_failure(item.with_parameters(evidence="strong"), Context(Claim.AUDIT))
 
 
 def test_explicit_fencing_policy_replaces_importer_guess():
@@ -280,5 +280,5 @@ def test_host_name_from_a_folder_cannot_hide_a_failure():
     found = read_site(site(REDUNDANT, TWO_LINKS, guess))
     item = found.plan_for(None).assumptions[0]
 
-    assert coverage.can_hide_failure(item, found)
-    assert not coverage.can_hide_failure(item.with_parameters(subject="folder-name"), found)
+    assert can_hide_failure(item, Context(Claim.AUDIT))
+    assert not can_hide_failure(item.with_parameters(subject="folder-name"), Context(Claim.AUDIT))

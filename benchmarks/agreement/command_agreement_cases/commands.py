@@ -74,7 +74,7 @@ def _rehearse(old: Path, new: Path, report_file: Path, *, lab: bool) -> Statemen
     result = rehearse(old, new, lab=lab)
     _save(result.lines(show_all=True), report_file)
     # Every prediction states that no lab ran, which casts no doubt on the prediction itself.
-    doubts = [item.reason for item in result.unapplied if lab or "--no-lab" not in item.reason]
+    doubts = [item.reason for item in result.open_doubts if lab or "--no-lab" not in item.reason]
     final_states = {after for _title, _before, after in result.need_states}
     if result.end_state.as_data()["invalid"]:
         health = Health.NOT_HEALTHY  # The daemon rejects the file, so there is no end state to observe.

@@ -91,6 +91,9 @@ class AssumptionCode(StrEnum):
     STATE_NOT_RESTORED = "state-not-restored", AssumptionKind.NOT_MODELLED
     RULES_NOT_LOADED = "rules-not-loaded", AssumptionKind.NOT_MODELLED
     REAL_SWITCH_SETTING = "real-switch-setting", AssumptionKind.NOT_MODELLED
+    MANUAL_COMMANDS = "manual-commands", AssumptionKind.NOT_MODELLED
+    BOND_BALANCING = "bond-balancing", AssumptionKind.NOT_MODELLED
+    HOST_LOAD = "host-load", AssumptionKind.NOT_MODELLED
 
     GENERIC_TRAFFIC = "generic-traffic", AssumptionKind.STAND_IN
     GENERIC_DISCOVERY = "generic-discovery", AssumptionKind.STAND_IN
@@ -109,9 +112,11 @@ class AssumptionCode(StrEnum):
     LINK_FAULT = "link-fault", AssumptionKind.STAND_IN
     MLAG_PORT = "mlag-port", AssumptionKind.STAND_IN
     MLAG_SIMPLIFIED = "mlag-simplified", AssumptionKind.STAND_IN
+    MLAG_PEER_LINK = "mlag-peer-link", AssumptionKind.STAND_IN
     SILENT_LINK = "silent-link", AssumptionKind.STAND_IN
     FIX_SIDE_EFFECT = "fix-side-effect", AssumptionKind.STAND_IN
     REPLICA_STAND_IN = "replica-stand-in", AssumptionKind.STAND_IN
+    REPLICA_INCOMPLETE = "replica-incomplete", AssumptionKind.STAND_IN
     REAL_SWITCH_CARRIER = "real-switch-carrier", AssumptionKind.STAND_IN
     REAL_SWITCH_PREDICTED = "real-switch-predicted", AssumptionKind.STAND_IN
     SCALED_RATE = "scaled-rate", AssumptionKind.STAND_IN

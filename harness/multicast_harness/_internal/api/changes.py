@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Sequence
-from dataclasses import asdict, dataclass, replace
+from dataclasses import asdict, replace
 from pathlib import Path
 
 from multicast_harness._internal.api.scenarios import FilePath
@@ -13,11 +12,15 @@ from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site_options import SiteOptions
+from multicast_harness._internal.workflows.change_check.acceptance import (
+    Acceptance,
+    is_accepted,
+    parse_acceptance,
+)
 from multicast_harness._internal.workflows.change_check.check_result import CheckResult
 from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import read_snapshots
 from multicast_harness._internal.workflows.change_check.inputs.written_fix import with_stored_options
-from multicast_harness._internal.workflows.change_check.line_diff import Unverified
 from multicast_harness._internal.workflows.change_check.load_check import (
     check_loading,
     decline_to_load,
@@ -34,8 +37,6 @@ from multicast_harness._internal.workflows.tickets.check import (
     contains_commands,
     describe_fragments,
 )
-
-_ACCEPTED = re.compile(r"(?P<file>.+?)(?::(?P<first>\d{1,9})(?:-(?P<last>\d{1,9}))?)?", re.DOTALL)
 
 
 def check_change(  # noqa: PLR0913  one parameter for each option
@@ -68,7 +69,7 @@ def check_change(  # noqa: PLR0913  one parameter for each option
     configuration commands as ``[DEVICE=]FILE``. ``new`` itself may also be such a file. For commands,
     ``steps`` checks each intermediate state, and ``rollback`` lists the files that must undo the change.
 
-    ``accept`` lists reviewed changes as ``FILE[:LINE[-LINE]]``, and ``accept_loss`` lists intended losses as
+    ``accept`` lists reviewed doubts as ``FILE[:LINE[-LINE]]`` or codes. ``accept_loss`` lists losses as
     ``PORT``, ``DEVICE:PORT``, ``DEVICE:`` or ``vlan:LIST``. Changed firewall rules are loaded with the
     installed tools in a namespace, unless ``lab`` is False. If it is True, replicas also test unverified
     changes to collected hosts. ``alternatives`` is the maximum number of combinations of unverified vendor
@@ -159,7 +160,7 @@ def apply_acceptances(
     accepted = {
         item: None
         for item in result.unverified
-        if any(rule.covers(item) for rule in acceptances) or (accept_degraded and item.is_lost_redundancy)
+        if is_accepted(item, acceptances) or (accept_degraded and item.is_lost_redundancy)
     }
     return ChangeReport(
         result=result,
@@ -167,7 +168,7 @@ def apply_acceptances(
         accepted=list(accepted),
         is_strict=False,
         intended=tuple(intended),
-        unmatched=tuple(rule.option for rule in acceptances if not any(map(rule.covers, accepted))),
+        acceptances=acceptances,
         accepts_degraded=accept_degraded,
     )
 
@@ -181,32 +182,3 @@ def command_files(
     if new is None:
         return [CommandFile.parse(option, "commands") for option in as_strings(commands)]
     return [CommandFile(new)] if contains_commands(old, new, options) else []
-
-
-@dataclass(frozen=True, slots=True)
-class Acceptance:
-    """The location of an accepted change, which is either a whole file or a range of lines in a file."""
-
-    option: str
-    files: tuple[Path, ...]
-    lines: range | None
-
-    def covers(self, item: Unverified) -> bool:
-        """Return whether a change is at this location."""
-        return Path(item.file).absolute() in self.files and (self.lines is None or item.line in self.lines)
-
-
-def parse_acceptance(option: str, old: Path, new: Path, tickets: Sequence[Path]) -> Acceptance:
-    """Parse the location of an accepted change.
-
-    If the given path does not exist, it is looked up in the NEW folder and among the tickets. A location
-    without a line number also covers the file in the OLD folder.
-    """
-    match = _ACCEPTED.fullmatch(option)
-    if match is None:
-        raise ArgumentError("accept", "the value is empty; write FILE or FILE:LINE")
-    file = Path(match["file"])
-    folders = (Path(),) if file.exists() else (new,) if match["first"] else (old, new)
-    lines = range(int(match["first"]), int(match["last"] or match["first"]) + 1) if match["first"] else None
-    files = (*(folder / file for folder in folders), *(path for path in tickets if path.name == str(file)))
-    return Acceptance(option, tuple(path.absolute() for path in files), lines)

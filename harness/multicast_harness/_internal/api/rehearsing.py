@@ -11,11 +11,11 @@ from multicast_harness._internal.api.changes import (
     command_files,
     complete_options,
     need_options,
-    parse_acceptance,
 )
 from multicast_harness._internal.api.scenarios import FilePath
 from multicast_harness._internal.api.site_options import as_strings, parse_site_options
 from multicast_harness._internal.errors import ArgumentError
+from multicast_harness._internal.workflows.change_check.acceptance import parse_acceptance
 from multicast_harness._internal.workflows.change_check.check_result import CheckResult
 from multicast_harness._internal.workflows.change_check.load_check import (
     decline_to_load,

@@ -84,7 +84,7 @@ def key_differences(members: Iterable[Member]) -> Iterator[Assumption]:
     for name, fingerprint in found.items():
         if fingerprint != counts.most_common(1)[0][0]:
             reason = "this node has a different authentication key, but the model gives all nodes one key"
-            yield AssumptionCode.CLUSTER_MISMATCH.assumption(file=name, reason=reason)
+            yield AssumptionCode.CLUSTER_MISMATCH.assumption(file=name, reason=reason, subject="key")
 
 
 def tag_differences(cluster: ClusterConfig, hosts: Sequence[Configuration]) -> Iterator[Assumption]:

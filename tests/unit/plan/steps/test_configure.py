@@ -182,7 +182,7 @@ def test_member_fault_is_flagged_if_the_peer_link_lacks_its_vlan(vlans, is_assum
     peer_link = f"configure: {{switches: {{sw1: {{ports: {{up: {{vlans: {vlans}}}}}}}}}}}"
     made = plan(*MLAG_STEPS, peer_link, "link_down: n3.eno2", network=LINUX_NODE)
     codes = {assumption.code for assumption in made.assumptions}
-    assert (AssumptionCode.MLAG_SIMPLIFIED in codes) is is_assumed
+    assert (AssumptionCode.MLAG_PEER_LINK in codes) is is_assumed
 
 
 def test_adapter_keeps_its_link_but_follows_the_power_of_its_new_switch():

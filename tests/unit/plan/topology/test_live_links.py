@@ -102,7 +102,7 @@ def test_peer_link_stays_up_while_the_forwarding_mlag_peer_is_off(planned):
 
 def test_faults_of_the_peer_link_and_a_member_are_not_silently_combined(planned):
     peer_link, member = "{at: 1s, silence: {between: [a, b]}}", ', {at: 2s, link_down: "a:g1"}'
-    assert AssumptionCode.MLAG_SIMPLIFIED in {each.code for each in planned(peer_link, member).assumptions}
+    assert AssumptionCode.MLAG_PEER_LINK in {each.code for each in planned(peer_link, member).assumptions}
     start, end = SCENARIO.index("      nics:"), SCENARIO.index("    n1:")
     bond = (
         SCENARIO[start:end],
@@ -110,7 +110,7 @@ def test_faults_of_the_peer_link_and_a_member_are_not_silently_combined(planned)
     )
     for steps, is_listed in (((peer_link,), False), ((peer_link, member), True)):
         codes = {assumption.code for assumption in planned(bond, *steps).assumptions}
-        assert (AssumptionCode.MLAG_SIMPLIFIED in codes) is is_listed
+        assert (AssumptionCode.MLAG_PEER_LINK in codes) is is_listed
 
 
 def test_access_port_is_live_only_if_it_is_not_an_edge_port(planned):

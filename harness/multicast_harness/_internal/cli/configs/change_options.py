@@ -19,9 +19,9 @@ _F = TypeVar("_F", bound=Callable[..., object])
 _OPTIONS = (
     click.option(
         "--accept",
-        metavar="FILE[:LINE[-LINE]]",
+        metavar="FILE[:LINE[-LINE]]|CODE",
         multiple=True,
-        help="Accept a change that you have reviewed, using its location in the report. Can be repeated.",
+        help="Accept a reviewed change or assumption, as the report names it. Can be repeated.",
     ),
     click.option(
         "--accept-loss",

@@ -17,6 +17,7 @@ from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.runner.program_checks import ALLOW_OPTION
 from multicast_harness._internal.errors import ExitCode, HarnessError
 from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.verdict import decide
 
 if TYPE_CHECKING:
     from multicast_harness._internal.analysis.comparison.model import Comparison
@@ -75,7 +76,10 @@ class Outcome:
     @property
     def is_unverified(self) -> bool:
         """Return whether the run passed but the result depends on assumptions."""
-        return self._lenient_exit_code is ExitCode.PASSED and bool(self.assumptions)
+        return (
+            self._exit_code(strict=False) is ExitCode.PASSED
+            and self._exit_code(strict=True) is not ExitCode.PASSED
+        )
 
     @property
     def is_stalled(self) -> bool:
@@ -87,26 +91,23 @@ class Outcome:
     @property
     def exit_code(self) -> ExitCode:
         """Return the exit code that ``mcast run`` would return for this run alone."""
-        return ExitCode.UNVERIFIED if self.strict and self.is_unverified else self._lenient_exit_code
+        return self._exit_code(strict=self.strict)
 
-    @property
-    def _lenient_exit_code(self) -> ExitCode:
+    def _exit_code(self, *, strict: bool) -> ExitCode:
         if self.error is not None:
             return self.error.exit_code
         if self.interrupted or self.status is None:
             return ExitCode.INTERRUPTED
-        if self.status is not Status.PASSED:
-            return ExitCode.FAILED
-        return self._exit_code_of_comparison
-
-    @property
-    def _exit_code_of_comparison(self) -> ExitCode:
+        failures: list[object] = []
         other = self.other
-        if other is not None and (other.error is not None or other.status is None):
+        if self.status is not Status.PASSED:
+            failures.append(self.status)
+        elif other is not None and (other.error is not None or other.status is None):
             return other.exit_code
-        if self.comparison is None or self.comparison.passes:
-            return ExitCode.PASSED
-        return ExitCode.FAILED
+        if self.comparison is not None and not self.comparison.passes:
+            failures.append(self.comparison)
+        # Without strict mode, a pass only claims that the scenario meets its expectations as it is written.
+        return decide(failures, self.assumptions if strict else ()).exit_code
 
     @property
     def replay(self) -> str:

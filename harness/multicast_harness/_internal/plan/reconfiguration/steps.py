@@ -98,7 +98,7 @@ class ConfigureSteps:
                 f"an MLAG member is down while the peer link of {own} and {peer} lacks one of its VLANs, but "
                 "the frames on the remaining member bypass the peer link"
             )
-            self._errors.assume(loc, AssumptionCode.MLAG_SIMPLIFIED, reason)
+            self._errors.assume(loc, AssumptionCode.MLAG_PEER_LINK, reason)
 
     # --- active-backup bonds ------------------------------------------------------------------------------
 

@@ -54,7 +54,7 @@ class PeerLinkFaults:
         loc = self._link_faults[pair]
         problem = f"the peer link of {' and '.join(sorted(pair))} and an MLAG member are both faulty"
         reason = f"{problem}, but the frames on the remaining member bypass the peer link"
-        self._errors.assume(loc, AssumptionCode.MLAG_SIMPLIFIED, reason)
+        self._errors.assume(loc, AssumptionCode.MLAG_PEER_LINK, reason)
 
 
 def mlag_pairs(member: Member) -> list[_Pair]:

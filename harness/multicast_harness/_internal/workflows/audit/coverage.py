@@ -1,8 +1,4 @@
-"""Decide which assumptions can hide a harmful failure.
-
-Every assumption makes a passing result unverified, unless it is known not to make a harmful failure look
-harmless. A new kind of assumption therefore cannot cause a false pass.
-"""
+"""Find the assumptions that an audit adds, and the ignored settings that may decide a failure."""
 
 from __future__ import annotations
 
@@ -19,52 +15,9 @@ from multicast_harness._internal.workflows.audit.site import AuditedNetwork
 _TIMELINE = "the timeline is ignored, so the network is audited in its initial state"
 _TRAFFIC = "other traffic is ignored"
 _CONGESTION = "other traffic is ignored, although it could use up a rate limit after a failure"
-_HARMLESS = frozenset(
-    {
-        AssumptionCode.SILENT_LINK,
-        AssumptionCode.BOND_HASH,
-        AssumptionCode.RAPID_CONVERGENCE,
-        AssumptionCode.LOSS_DETECTION,
-        AssumptionCode.BUILT_IN_PROGRAM,
-        AssumptionCode.FENCING_TIMERS,
-        AssumptionCode.TIMELINE_IGNORED,
-        AssumptionCode.TRAFFIC_IGNORED,
-    }
-)
-"""The assumptions that cannot make a harmful failure look harmless.
-
-The audit fails each bond member in turn, so at least one trial affects the traffic regardless of the hash. A
-loss of multicast pauses delivery at once, however long corosync takes to react to it. RSTP converges much
-sooner than a watchdog expires.
-"""
-_HARMLESS_SUBJECTS = frozenset({"stock-include", "firewalld", "folder-name"})
-"""The subjects of assumptions that only state that a folder contains all files of the host that it names.
-
-A cluster address, bond member or zone that the files refer to but do not define has its own assumption.
-"""
 _WITHOUT_FAILOVER = frozenset(
     {FailureKind.NODE, FailureKind.QUORUM_DEVICE, FailureKind.QUERIER, FailureKind.ROUTER}
 )
-
-
-def can_hide_failure(assumption: Assumption, site: AuditedNetwork, *, depends_on_policy: bool = True) -> bool:
-    """Return whether a failure may be more harmful in the real network because of an assumption.
-
-    ``depends_on_policy`` is false if no harmless failure would get a node fenced under any other policy.
-    """
-    subject = assumption.parameter("subject")
-    if subject in _HARMLESS_SUBJECTS:
-        return False
-    if assumption.code is AssumptionCode.FENCING_POLICY:
-        return assumption.parameter("evidence") != "strong" and depends_on_policy
-    if assumption.code is AssumptionCode.MLAG_PORT or subject == "mlag-domain":
-        # The settings of the domain decide on a failure of the whole peer link, which has its own doubt.
-        # The model fails a port over to the other MLAG peer, but does not model the pair's snooping state.
-        return site.uses_multicast
-    if assumption.code is AssumptionCode.PERMANENT_NEIGHBOURS:
-        # After a path has changed, plain hosts need less than a second to resolve their neighbours again.
-        return assumption.parameter("cause") != "path-change"
-    return assumption.code not in _HARMLESS and assumption.parameter("bound") != "upper"
 
 
 def deciding_settings(

@@ -10,6 +10,7 @@ from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.scenario.source import Data
 from multicast_harness._internal.site.changes import SiteChange
+from multicast_harness._internal.verdict import decide
 
 StepData = dict[str, Data]
 """A timeline step in the syntax of a scenario file, without its time."""
@@ -270,11 +271,9 @@ class AuditResult:
             return AuditStatus.INTERRUPTED
         if self.unhealthy:
             return AuditStatus.UNHEALTHY
-        if any(not finding.doubt for finding in self.findings):
-            return AuditStatus.FAILED
-        return (
-            AuditStatus.UNVERIFIED if self.findings or self.doubts or self.unverified else AuditStatus.PASSED
-        )
+        certain = [finding for finding in self.findings if not finding.doubt]
+        decision = decide(certain, (*self.findings, *self.unverified, *self.doubts))
+        return AuditStatus[decision.exit_code.name]
 
     @property
     def exit_code(self) -> ExitCode:

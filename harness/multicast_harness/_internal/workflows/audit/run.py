@@ -14,6 +14,7 @@ from multicast_harness._internal.plan.relevance import relevant_assumptions
 from multicast_harness._internal.plan.types.conditional import without_folder
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.verdict import Claim, Context, can_hide_failure
 from multicast_harness._internal.workflows.audit import coverage, reproduction
 from multicast_harness._internal.workflows.audit.failures import Inventory, pairs_of
 from multicast_harness._internal.workflows.audit.impact import Observation, describe, observe
@@ -142,7 +143,8 @@ class _Audit:
             reason = answer.problems[0].message if isinstance(answer, ScenarioError) else str(answer)
             return Trial(failure=failure, impact=None, doubt=f"the failure cannot be simulated: {reason}")
         own = self._record_assumptions(answer)
-        doubts = (item.reason for item in own if coverage.can_hide_failure(item, self._site))
+        context = Context(Claim.AUDIT, uses_multicast=self._site.uses_multicast)
+        doubts = (item.reason for item in own if can_hide_failure(item, context))
         severity = answer.impact.severity(self._max_pause_s)
         return Trial(
             failure=failure,
@@ -229,11 +231,10 @@ class _Audit:
         )
         harmless = (trial.impact for trial in self._trials if not trial.severity)
         depends_on_policy = not self._trials or any(impact is None or impact.may_fence for impact in harmless)
-        doubts = tuple(
-            item
-            for item in common
-            if coverage.can_hide_failure(item, site, depends_on_policy=depends_on_policy)
+        context = Context(
+            Claim.AUDIT, uses_multicast=site.uses_multicast, depends_on_policy=depends_on_policy
         )
+        doubts = tuple(item for item in common if can_hide_failure(item, context))
         # An assumption about a generated step has no line in the user's files.
         located = restore_paths(self._occasional, self._baseline)
         generated = self._occasional.difference(map(without_folder, located))

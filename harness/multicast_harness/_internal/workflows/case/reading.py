@@ -29,6 +29,7 @@ from multicast_harness._internal.ingest.bundles import STDIN, Inputs, MemberKind
 from multicast_harness._internal.ingest.material import LineKey, Material
 from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput
 from multicast_harness._internal.terminal import replace_unprintable
+from multicast_harness._internal.verdict import decide
 from multicast_harness._internal.workflows.health.observation import observe
 
 _ESSENTIAL_COMMANDS = (
@@ -98,9 +99,7 @@ class Reading:
         """The exit code of ``mcast read`` and ``mcast diagnose``."""
         if not self.material.is_recognised:
             return ExitCode.BAD_INPUT
-        if self.faults:
-            return ExitCode.FAILED
-        return ExitCode.UNVERIFIED if self.unexplained else ExitCode.PASSED
+        return decide(self.faults, self.unexplained).exit_code
 
     def as_data(self) -> dict[str, Any]:
         """Return the result as JSON-compatible data."""

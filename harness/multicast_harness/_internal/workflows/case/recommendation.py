@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause
 from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
 from multicast_harness._internal.reporting.case import CaseFix, FixStep, ReproductionStatus
 from multicast_harness._internal.site.changes import HostCommands, ManualEdit, SiteChange, SiteEdit
 from multicast_harness._internal.site.openings import FRONT_END_PROGRAMS
+from multicast_harness._internal.verdict import Claim, Context, decide
 from multicast_harness._internal.workflows.case.reading import Reading
 from multicast_harness._internal.workflows.case.repair import Repair
 from multicast_harness._internal.workflows.case.simulation import Simulation
@@ -39,14 +41,12 @@ def recommend_fix(reading: Reading, simulation: Simulation) -> CaseFix | None:
         repaired = []
     others = [cause for cause in faults if cause not in repaired]
     parts: list[CaseFix] = []
+    is_verified = False
     if repair is not None and repaired:
-        modelled = replace(
-            repair.fix, remaining=(*repair.fix.remaining, *_unrepaired_hosts(repair, repaired))
-        )
-        if simulation.reproduction.status is not ReproductionStatus.REPRODUCED:
-            modelled = replace(modelled, is_verified=False, notes=(_NOT_REPRODUCED, *modelled.notes))
+        modelled = _modelled_fix(repair, repaired, simulation)
         parts.append(modelled)
-    is_verified = first in repaired and parts[0].is_verified
+        if first in repaired:
+            is_verified = modelled.is_verified
     remaining: list[str] = []
     for cause in others:
         if cause is first:
@@ -66,6 +66,28 @@ def recommend_fix(reading: Reading, simulation: Simulation) -> CaseFix | None:
         notes=tuple(note for part in parts for note in part.notes),
         remaining=(*(fault for part in parts for fault in part.remaining), *remaining),
     )
+
+
+def _modelled_fix(repair: Repair, repaired: Sequence[Cause], simulation: Simulation) -> CaseFix:
+    """Return the model's fix, with a note for each doubt that prevents its verification."""
+    fix = repair.fix
+    doubts: list[Assumption | str] = []
+    if simulation.reproduction.status is not ReproductionStatus.REPRODUCED:
+        doubts.append(_NOT_REPRODUCED)
+    doubts += simulation.assumptions
+    decision = decide((), doubts, Context(Claim.DIAGNOSIS))
+    return replace(
+        fix,
+        is_verified=fix.is_verified and decision.is_passed,
+        notes=(*map(_describe_doubt, decision.doubts), *fix.notes),
+        remaining=(*fix.remaining, *_unrepaired_hosts(repair, repaired)),
+    )
+
+
+def _describe_doubt(doubt: Assumption | str) -> str:
+    if isinstance(doubt, Assumption):
+        return f"the fix is not verified, because it depends on an assumption: {doubt.reason}"
+    return doubt
 
 
 def _uses_front_end(cause: Cause) -> bool:

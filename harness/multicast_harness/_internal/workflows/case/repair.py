@@ -18,6 +18,7 @@ from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.reporting.case import CaseFix, FixStep
 from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.verdict import decide
 from multicast_harness._internal.workflows.case.attribution import Keys, changed_sites, removed_causes
 from multicast_harness._internal.workflows.case.forecast import (
     LONG_S,
@@ -175,9 +176,11 @@ def _instructions(failing: Forecast, fixed: LoadedVariant, fix: Fix) -> CaseFix:
         notes.append(f"the effect on the other VLANs could not be evaluated: {fix.unchecked}")
     if depends_on_snooping(failing.plan):
         notes.append("the change can briefly interrupt multicast; mcast fix predicts for how long")
+    conclusion = verify(_status(failing), Status.PASSED)
+    doubts = [] if conclusion is Verification.VERIFIED else [conclusion]
     return CaseFix(
         text=", and ".join(move.text for move in fix.moves),
-        is_verified=verify(_status(failing), Status.PASSED) is Verification.VERIFIED,
+        is_verified=decide((), doubts).is_passed,
         steps=command_steps(parts),
         notes=tuple(notes),
         change=site_change(parts),

@@ -33,6 +33,9 @@ class Unverified:
     new file. ``is_lost_redundancy`` is true if the only effect is that a LAG or a bond has fewer links.
     ``needs_input`` is true if no lab resolves the doubt, because it results from missing or unparsed input,
     or concerns a failure, which a rehearsal does not include.
+
+    ``--accept`` takes the ``code`` of a finding if it has one, and otherwise its location. ``remedy`` is a
+    step that removes the finding. A finding with a remedy cannot be accepted unless it has a code or a file.
     """
 
     file: str
@@ -43,6 +46,8 @@ class Unverified:
     is_lost_redundancy: bool = False
     is_new_file: bool = False
     needs_input: bool = False
+    code: AssumptionCode | None = None
+    remedy: str = ""
 
     def out_of_scope(self, code: AssumptionCode = AssumptionCode.CHANGE_OUT_OF_SCOPE) -> Assumption:
         """Convert an unverified configuration change to an assumption.

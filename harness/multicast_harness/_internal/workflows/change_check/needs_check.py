@@ -12,6 +12,7 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.change_check.line_diff import Unverified
 from multicast_harness._internal.workflows.needs.assessment import Assessment, NeedResult
+from multicast_harness._internal.workflows.needs.balancing_bonds import balancing_assumptions
 from multicast_harness._internal.workflows.needs.catalogue import list_needs
 from multicast_harness._internal.workflows.needs.cluster_versions import NoClusterError
 from multicast_harness._internal.workflows.needs.delivery import Health
@@ -156,7 +157,10 @@ class NeedsCheck:
         return NeedsComparison(
             changes=tuple(changes),
             fenced=self.after.membership.fenced,
-            assumptions=self._versions.assumptions,
+            assumptions=(
+                *self._versions.assumptions,
+                *balancing_assumptions(self.old, self.new, "the change"),
+            ),
         )
 
     @property

@@ -8,19 +8,24 @@ from dataclasses import asdict, dataclass
 from functools import cached_property
 from itertools import groupby
 
-from multicast_harness._internal.assumptions import MAX_SHOWN, Assumption, summarize
+from multicast_harness._internal.assumptions import MAX_SHOWN, Assumption, AssumptionCode, summarize
 from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.reporting.text.data import fencing_data
-from multicast_harness._internal.scenario.source.duration import text as seconds
 from multicast_harness._internal.site.vlan_ranges import format_vlans
+from multicast_harness._internal.verdict import Claim, Context, Decision, can_hide_failure, decide
+from multicast_harness._internal.workflows.change_check.acceptance import (
+    Acceptance,
+    Doubt,
+    NextStep,
+    is_accepted,
+    list_next_steps,
+    next_step_lines,
+)
 from multicast_harness._internal.workflows.change_check.blame import Culprit
 from multicast_harness._internal.workflows.change_check.check_result import CheckResult
 from multicast_harness._internal.workflows.change_check.cluster_check import ClusterComparison
 from multicast_harness._internal.workflows.change_check.comparison import (
-    DeliveryDifference,
     NetworkComparison,
 )
-from multicast_harness._internal.workflows.change_check.formatting import format_transition
 from multicast_harness._internal.workflows.change_check.line_diff import Unverified
 from multicast_harness._internal.workflows.change_check.losses import (
     ConnectivityLoss,
@@ -28,13 +33,17 @@ from multicast_harness._internal.workflows.change_check.losses import (
     is_intended,
 )
 from multicast_harness._internal.workflows.change_check.needs_check import NeedChange, NeedsComparison
-from multicast_harness._internal.workflows.change_check.network_models import SimulatedNetwork
+from multicast_harness._internal.workflows.change_check.network_report import (
+    comparison_data,
+    comparison_lines,
+    format_pairs,
+    format_subtitle,
+)
 from multicast_harness._internal.workflows.change_check.rejections import Rejection
 from multicast_harness._internal.workflows.needs.catalogue import QUORUM
+from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.needs.delivery_check import (
     RESTART_S,
-    DeliveryLoss,
-    DeliveryResult,
     Pair,
 )
 
@@ -66,12 +75,12 @@ class ChangeReport:
     unverified: Sequence[Unverified]
     accepted: Sequence[Unverified]
     is_strict: bool
-    unmatched: tuple[str, ...] = ()
-    """The accepted locations that match no unverified change."""
     intended: tuple[IntendedLoss, ...] = ()
     """The ports and VLANs that may lose connectivity."""
     accepts_degraded: bool = False
     requires_healthy: bool = False
+    acceptances: Sequence[Acceptance] = ()
+    """The values of ``--accept``. They have been applied to ``unverified``, but not to the assumptions."""
 
     def _is_accepted(self, loss: ConnectivityLoss) -> bool:
         return is_intended(loss, self.intended) or (self.accepts_degraded and loss.is_lost_redundancy)
@@ -118,6 +127,12 @@ class ChangeReport:
     def accepted_losses(self) -> list[ConnectivityLoss]:
         """The losses of connectivity that the user has accepted."""
         return [loss for loss in self.result.losses if self._is_accepted(loss)]
+
+    @property
+    def unmatched(self) -> tuple[str, ...]:
+        """The values of ``--accept`` that match no doubt."""
+        doubts = [*self.accepted, *self._limits]
+        return tuple(rule.option for rule in self.acceptances if not any(map(rule.covers, doubts)))
 
     @property
     def unmatched_losses(self) -> list[str]:
@@ -202,19 +217,41 @@ class ChangeReport:
 
         A regression takes precedence over unverified configuration lines.
         """
-        if any(section.is_failed for section in self.sections):
-            return ExitCode.FAILED
-        rests_on_assumptions = self.is_strict and self.result.assumptions
-        if self.unverified or self._undecided_needs or rests_on_assumptions:
-            return ExitCode.UNVERIFIED
-        return ExitCode.PASSED
+        return self._decision.exit_code
+
+    @cached_property
+    def _decision(self) -> Decision[Doubt]:
+        failures = [section for section in self.sections if section.is_failed]
+        limits = [doubt for doubt in self._limits if not is_accepted(doubt, self.acceptances)]
+        doubts: list[Doubt] = [*self.unverified, *limits]
+        return decide(failures, doubts, Context(Claim.STRICT if self.is_strict else Claim.CHANGE))
 
     @property
-    def _undecided_needs(self) -> list[NeedChange]:
-        """The needs that must be healthy because of ``--require-healthy``, but whose state is uncertain."""
+    def _limits(self) -> list[Doubt]:
+        """The uncertain needs and the assumptions, which may withhold a pass like an unverified line."""
+        limits: list[Doubt] = [*self._undecided_needs(), *self.result.assumptions]
+        # Even in strict mode, the harmless assumptions of the needs are only listed.
+        of_needs = self.result.needs.assumptions if self.result.needs else ()
+        limits += [entry for entry in of_needs if can_hide_failure(entry, Context(Claim.CHANGE))]
+        return limits
+
+    def _undecided_needs(self) -> Iterator[Unverified]:
+        """Yield the needs that must be healthy because of ``--require-healthy``, but may not be."""
         if not self.requires_healthy:
-            return []
-        return [need for need in self.needs if need.after and not need.is_certain]
+            return
+        for need in self.needs:
+            if need.after is None or need.is_certain:
+                continue
+            reason = f"the input does not decide whether {need.after.title} is healthy"
+            is_unknown = need.after.health is Health.UNKNOWN
+            code = AssumptionCode.NOT_SIMULATED if is_unknown else AssumptionCode.NODE_PLACEMENT
+            yield Unverified(file="", reason=reason, code=code)
+
+    @property
+    def next_steps(self) -> list[NextStep]:
+        """The steps that turn an unverified result into a verdict. Any other result has none."""
+        decision = self._decision
+        return [] if decision.is_failed else list_next_steps(decision.doubts)
 
     def as_data(self) -> dict[str, object]:
         """Return the report as a JSON document."""
@@ -230,13 +267,14 @@ class ChangeReport:
             "invalid": [rejection.reason for rejection in self.result.rejections],
             "losses": [asdict(loss) for loss in self.losses],
             "accepted_losses": [asdict(loss) for loss in self.accepted_losses],
-            "networks": [_comparison_data(comparison) for comparison in self.result.comparisons],
+            "networks": [comparison_data(comparison) for comparison in self.result.comparisons],
             "cluster": cluster_data,
             "needs": [need.as_data() for need in self.needs],
             "fenced": list(fenced),
             "need_assumptions": [assumption.as_data() for assumption in need_assumptions],
             "unverified": [asdict(item) for item in self.unverified],
             "accepted": [asdict(item) for item in self.accepted],
+            "next_steps": [step.as_data() for step in self.next_steps],
             "skipped_vlans": list(self.result.skipped_vlans),
             "notes": list(self.result.notes),
             "assumptions": [assumption.as_data() for assumption in self.result.assumptions],
@@ -255,6 +293,8 @@ class ChangeReport:
         yield from assumption_lines(self.result.assumptions, show_all=show_all)
         yield from _listing("Accepted without evaluation:", self.accepted, show_all=show_all)
         yield from _listing("Not evaluated:", self.unverified, show_all=show_all)
+        if len(self._decision.doubts) > 1:  # The verdict has the step for a single doubt.
+            yield from next_step_lines(self.next_steps, show_all=show_all)
         yield self.verdict
 
     @property
@@ -265,9 +305,8 @@ class ChangeReport:
         if verdict := self._need_verdict():
             return verdict
         if self.worse:
-            return (
-                f"FAILED: more traffic is lost after the change: {_pairs(self.worse)}{self._restart_clause}"
-            )
+            pairs = format_pairs(self.worse)
+            return f"FAILED: more traffic is lost after the change: {pairs}{self._restart_clause}"
         if self._cluster_problems:
             return f"FAILED: {self._cluster_problems[0]}"
         for comparison in self.result.comparisons:
@@ -314,17 +353,21 @@ class ChangeReport:
         return ""
 
     def _unverified_verdict(self) -> str:
+        if not self.next_steps:
+            return ""
+        first, *others = self._decision.doubts
+        next_step = self.next_steps[0].describe()
         if self.unverified:
             count = len(self.unverified)
             changes = "1 change was" if count == 1 else f"{count} changes were"
-            example = shlex.quote(location(self.unverified[0])) if count == 1 else "FILE:LINE for each change"
-            return f"UNVERIFIED: {changes} not evaluated; review and then accept with --accept {example}"
-        if self._undecided_needs:
-            title = self._undecided_needs[0].latest.title
-            return f"UNVERIFIED: the input does not decide whether {title} is healthy"
-        if self.exit_code is ExitCode.UNVERIFIED:
-            return "UNVERIFIED: no traffic is lost, but the result depends on assumptions and --strict is set"
-        return ""
+            if count > 1:
+                next_step = "review and then accept with --accept FILE:LINE for each change"
+            return f"UNVERIFIED: {changes} not evaluated; {next_step}"
+        if self.is_strict and isinstance(first, Assumption):
+            problem = "no traffic is lost, but the result depends on assumptions and --strict is set"
+        else:
+            problem = f"{first.reason} (and {len(others)} more)" if others else first.reason
+        return f"UNVERIFIED: {problem}; {next_step}"
 
     def _passed_verdict(self) -> str:
         for need in self.needs:
@@ -462,133 +505,13 @@ def _vlan_section(
     title = format_vlans(first.network.vlans)
     if first.network.is_cluster:
         title += " (cluster)"
-    lines = list(_comparison_lines(first))
+    lines = list(comparison_lines(first))
     for comparison in others:
-        lines.append(f"{_subtitle(comparison.network, first.network)}:")
-        lines += (f"  {line}" for line in _comparison_lines(comparison))
+        lines.append(f"{format_subtitle(comparison.network, first.network)}:")
+        lines += (f"  {line}" for line in comparison_lines(comparison))
     responsible = _distinct_culprits(comparisons)
     lines += _responsible_lines(responsible)
 
     has_regression = any(comparison.worse and not is_tolerated(comparison) for comparison in comparisons)
     is_failed = has_regression or any(comparison.fences_node for comparison in comparisons)
     return ReportSection(title=title, lines=tuple(lines), is_failed=is_failed, responsible=responsible)
-
-
-def _subtitle(network: SimulatedNetwork, cluster: SimulatedNetwork) -> str:
-    """Return the subtitle for an additional simulation of the VLAN that carries the network ``cluster``."""
-    if network.is_ipv6:
-        return "IPv6 multicast"
-    if network.link is not None:
-        return f"corosync link {network.link.number}"
-    nodes = {host.name for host in cluster.sample.hosts}
-    subtitle = "the other hosts in this VLAN, using generic traffic"
-    if any(host.name in nodes for host in network.sample.hosts):
-        return f"the nodes together with {subtitle}"
-    return subtitle
-
-
-def _comparison_lines(comparison: NetworkComparison) -> Iterator[str]:
-    yield from _scope_lines(comparison.network)
-    harmless_restarts = []
-    for difference in comparison.differences:
-        differs = difference.worse or difference.better or difference.brief or difference.tolerated
-        if difference.planned.restarted and not differs:
-            harmless_restarts.append(difference.planned.restarted)
-        else:
-            yield from _difference_lines(difference)
-    yield from _limitation_lines(comparison)
-    if len(harmless_restarts) == 1:
-        yield f"after a restart of {harmless_restarts[0]}: no difference"
-    elif harmless_restarts:
-        yield f"after a restart of any of {len(harmless_restarts)} switches: no difference"
-    is_interrupted = any(result.gaps for result in comparison.transition)
-    if is_interrupted or not comparison.worse:
-        yield from format_transition(comparison.transition)
-
-
-def _scope_lines(network: SimulatedNetwork) -> Iterator[str]:
-    """Describe the traffic, the VLAN and the hosts that were simulated."""
-    if network.planned.workload.transport:
-        yield f"traffic: {network.planned.workload}"
-    if len(network.vlans) > 1:
-        yield f"these VLANs are equivalent, so only VLAN {network.vlans[0]} was simulated"
-    sampled_count = len(network.today.draft.nodes)
-    if sampled_count < network.sample.host_count:
-        yield f"{sampled_count} hosts represent all {network.sample.host_count}"
-
-
-def _limitation_lines(comparison: NetworkComparison) -> Iterator[str]:
-    """Describe the losses that a simulation does not count as regressions."""
-    if comparison.is_blind:
-        yield "the model predicts multicast loss both before and after the change"
-    without_restart = comparison.differences[0]
-    today, planned = without_restart.today, without_restart.planned
-    newly_disconnected = planned.unicast_losses.keys() - today.unicast_losses.keys()
-    if newly_disconnected and not comparison.network.evaluates_connectivity:
-        yield "the pairs that are disconnected count as lost connectivity"
-
-
-def _difference_lines(difference: DeliveryDifference) -> Iterator[str]:
-    today, planned = difference.today, difference.planned
-    when = f"after a restart of {planned.restarted}" if planned.restarted else "over one hour"
-    total = len(today.pairs)
-    before = f"{_count_lossless_pairs(today)} of {total}"
-    after = f"{_count_lossless_pairs(planned)} of {total}"
-    yield f"{when}: {after} host pairs have no loss (today: {before})"
-    yield from _lines_by_cause(difference.worse, label="worse", verb="lost")
-    yield from _lines_by_cause(difference.better, label="better", verb="lost today")
-    if difference.brief:
-        longest = max(loss.lasts_s for loss in difference.brief.values())
-        yield f"  note: {_pairs(list(difference.brief))}, briefly lost for up to {seconds(longest)}"
-
-
-def _count_lossless_pairs(result: DeliveryResult) -> int:
-    return len(set(result.pairs) - result.losses.keys() - result.unicast_losses.keys())
-
-
-def _lines_by_cause(losses: dict[Pair, DeliveryLoss], *, label: str, verb: str) -> Iterator[str]:
-    """Describe the pairs that have the same cause together, with the times of the first pair."""
-    pairs_by_cause: dict[str, list[Pair]] = {}
-    for pair, loss in losses.items():
-        pairs_by_cause.setdefault(loss.why, []).append(pair)
-    for cause, pairs in pairs_by_cause.items():
-        loss = losses[pairs[0]]
-        period = f"for {seconds(loss.lasts_s)}, starting at {seconds(round(loss.at_s, 1))}"
-        yield f"  {label}: {_pairs(pairs)}, {verb} {period}"
-        if cause:
-            yield f"    {cause}"
-
-
-def _pairs(pairs: Sequence[Pair]) -> str:
-    """Format a single sender/receiver pair as ``n1 -> n2``, or several pairs as a count with one example."""
-    (sender, receiver), *more = pairs
-    return f"{len(pairs)} pairs, such as {sender} -> {receiver}" if more else f"{sender} -> {receiver}"
-
-
-def _comparison_data(comparison: NetworkComparison) -> dict[str, object]:
-    worse, brief, tolerated, better = [], [], [], []
-    for difference in comparison.differences:
-        restarted = difference.planned.restarted or None
-        worse += _loss_data(difference.worse, restarted)
-        brief += _loss_data(difference.brief, restarted)
-        tolerated += _loss_data(difference.tolerated, restarted)
-        better += _loss_data(difference.better, restarted)
-    return {
-        "vlans": list(comparison.network.vlans),
-        "cluster": comparison.network.is_cluster,
-        "fencing": None if comparison.fencing is None else fencing_data(comparison.fencing),
-        "traffic": str(comparison.network.planned.workload),
-        "responsible": [asdict(line) for line in comparison.responsible],
-        "worse": worse,
-        "brief": brief,
-        "tolerated": tolerated,
-        "better": better,
-    }
-
-
-def _loss_data(losses: dict[Pair, DeliveryLoss], restarted: str | None) -> list[dict[str, object]]:
-    entries: list[dict[str, object]] = []
-    for (sender, receiver), loss in losses.items():
-        details = {"at_s": loss.at_s, "lasts_s": loss.lasts_s, "why": loss.why}
-        entries.append({"sender": sender, "receiver": receiver, "restarted": restarted, **details})
-    return entries

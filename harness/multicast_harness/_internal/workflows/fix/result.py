@@ -11,6 +11,7 @@ from multicast_harness._internal.engine.runner.sensitivity import Sensitivity
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.site.changes import SiteChange
+from multicast_harness._internal.verdict import decide
 from multicast_harness._internal.workflows.fix.search import SearchResult
 from multicast_harness._internal.workflows.fix.verification import Verification, verify
 
@@ -80,8 +81,15 @@ class FixResult:
     @property
     def is_verified(self) -> bool:
         """Whether the model verified the best fix, and the lab did too if a lab run was requested."""
-        runs = (self.found,) if self.proof is None else (self.found, self.proof)
-        return all(run is not None and run.verification is Verification.VERIFIED for run in runs)
+        return decide((), self._unconfirmed).is_passed
+
+    @property
+    def _unconfirmed(self) -> list[Verification]:
+        """The conclusions of the model and of the lab that do not confirm the best fix."""
+        conclusions = [Verification.NOT_NEEDED if self.found is None else self.found.verification]
+        if self.proof is not None:
+            conclusions.append(self.proof.verification)
+        return [conclusion for conclusion in conclusions if conclusion is not Verification.VERIFIED]
 
     @property
     def _misses_fault(self) -> bool:
@@ -95,12 +103,17 @@ class FixResult:
         The result is unverified if the model does not reproduce a fault in the input, or if the lab refutes
         the fix. In strict mode, it is also unverified if the fix is not verified for any other reason.
         """
-        if self.found is not None and not self.found.fixes:
-            return ExitCode.FAILED
-        if self._misses_fault or (self.proof is not None and self.proof.verification.is_refuted):
-            return ExitCode.UNVERIFIED
-        is_unconfirmed = self.found is not None and not self.is_verified
-        return ExitCode.UNVERIFIED if strict and (self.all_assumptions or is_unconfirmed) else ExitCode.PASSED
+        failures = ["no fix was found"] if self.found is not None and not self.found.fixes else []
+        doubts: list[object] = []
+        if self._misses_fault:
+            doubts.append("the model does not reproduce the fault")
+        if self.proof is not None and self.proof.verification.is_refuted:
+            doubts.append(self.proof.verification)
+        if strict:
+            doubts += self.all_assumptions
+        if strict and self.found is not None:
+            doubts += self._unconfirmed
+        return decide(failures, doubts).exit_code
 
     def as_data(self) -> dict[str, Any]:
         """Return the result as JSON-compatible data."""

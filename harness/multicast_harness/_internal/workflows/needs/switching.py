@@ -204,7 +204,7 @@ class Switching:
         location = device.cite(disabled_port, "state")
         return f"{disabled_port.name} on {switch} is shut down{_cited(location)}"
 
-    def _key(self, switch: str, port: str) -> PortKey:
+    def key_of(self, switch: str, port: str) -> PortKey:
         """Return the key of a port or of its LAG. Both legs of an MLAG have the same key."""
         group = self._layout.switches[switch].group(port)
         peer = self._layout.mlag_peers.get(switch)
@@ -229,7 +229,7 @@ class Switching:
         name = min(groups)
         switch, group = switches[name], groups[name]
         return ActivePort(
-            key=self._key(*ends[0]),
+            key=self.key_of(*ends[0]),
             switch=name,
             title=f"{group.name} on {name}",
             vlans=vlans,
@@ -277,7 +277,7 @@ class Switching:
             elif reason := self._why_dark(cable.switch, cable.port):
                 self.dark[card] = reason
             elif cable.port:
-                cards_by_port.setdefault(self._key(cable.switch, cable.port), []).append(card)
+                cards_by_port.setdefault(self.key_of(cable.switch, cable.port), []).append(card)
             else:
                 # The unknown ports of a bond are assumed to form the LAG that the bond needs.
                 name = card.name if uplink.bundling is Bundling.NONE else uplink.name
@@ -332,7 +332,7 @@ class Switching:
         """Yield the keys of both ends of a link. An unknown port is named after the switch it leads to."""
         first, second = link.ends
         for (switch, port), (far_switch, _) in ((first, second), (second, first)):
-            yield self._key(switch, port) if port else (switch, f"to {far_switch}")
+            yield self.key_of(switch, port) if port else (switch, f"to {far_switch}")
 
     def _trunk_ends(
         self, keys: Sequence[PortKey], links: Sequence[SwitchLink]

@@ -203,7 +203,8 @@ def obstacles(states: Sequence[SiteState], source: str) -> Iterator[Unverified]:
         for host in state.hosts.values():
             file = host.configuration.ledger.source if host.configuration else source
             for reason in unsupported_interfaces(host, direct_cables):
-                yield Unverified(file=file, reason=f"the replica cannot be built, because {reason}")
+                problem = f"the replica cannot be built, because {reason}"
+                yield Unverified(file=file, reason=problem, code=AssumptionCode.NOT_SIMULATED)
         for node, config in state.running.items():
             has_unresolved_name = None in link_addresses(config, node).values()
             if has_unresolved_name:
@@ -211,7 +212,7 @@ def obstacles(states: Sequence[SiteState], source: str) -> Iterator[Unverified]:
                     f"the replica cannot be built, because the address of {node} is a host name; add "
                     "/etc/hosts"
                 )
-                yield Unverified(file=source, reason=reason)
+                yield Unverified(file=source, reason=reason, code=AssumptionCode.NOT_SIMULATED)
 
 
 def unrelated_hosts(
@@ -229,7 +230,8 @@ def unrelated_hosts(
                 continue
             if name not in participants:
                 reason = f"{name} is not a node, and its effect as a hypervisor or router is not rehearsed"
-                yield Unverified(file=host.configuration.ledger.source, reason=reason)
+                file = host.configuration.ledger.source
+                yield Unverified(file=file, reason=reason, code=AssumptionCode.REPLICA_INCOMPLETE)
 
 
 def blocking_bridges(transitions: Sequence[StepTransition]) -> Iterator[Unverified]:
@@ -244,7 +246,7 @@ def blocking_bridges(transitions: Sequence[StepTransition]) -> Iterator[Unverifi
                     f"a link of {card.host} restarts, and the replica omits the spanning tree of its bridge, "
                     "which then blocks the link; stop corosync on that node during the step"
                 )
-                yield Unverified(file="", reason=reason)
+                yield Unverified(file="", reason=reason, code=AssumptionCode.REPLICA_INCOMPLETE)
 
 
 def distrusted_device(old: SiteState, new: SiteState, source: str) -> Iterator[Unverified]:
@@ -255,7 +257,8 @@ def distrusted_device(old: SiteState, new: SiteState, source: str) -> Iterator[U
     policy = policy.for_working_cluster(old.config.quorum.device_sync_timeout_s)
     conflict = policy.describe_distrust(new.config.quorum.device_sync_timeout_s)
     if conflict:
-        yield Unverified(file=source, reason=f"unless its watchdog timeout has been raised, {conflict}")
+        reason = f"unless its watchdog timeout has been raised, {conflict}"
+        yield Unverified(file=source, reason=reason, code=AssumptionCode.FENCING_TIMEOUT)
 
 
 def guessed_ports(transitions: Sequence[StepTransition], source: str) -> Iterator[Unverified]:

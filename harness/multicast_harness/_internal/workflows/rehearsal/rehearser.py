@@ -19,6 +19,7 @@ from multicast_harness._internal.workflows.needs.assessment import NeedResult
 from multicast_harness._internal.workflows.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.rehearsal.given_steps import with_shared_copy
+from multicast_harness._internal.workflows.rehearsal.known_limits import load_assumptions
 from multicast_harness._internal.workflows.rehearsal.multicast_timers import MulticastTimers
 from multicast_harness._internal.workflows.rehearsal.network import RehearsalNetwork
 from multicast_harness._internal.workflows.rehearsal.observation import Observer, StepResult, predict
@@ -329,6 +330,7 @@ def _lacks_quorum(result: StepResult) -> bool:
 
 def _lab_assumptions(history: History) -> Iterator[Assumption]:
     """Yield the assumptions of a run, without references to its temporary scenario file."""
+    yield from load_assumptions(history)
     plan = history.plan
     for entry in (*plan.assumptions, *Selector(history).defaults_of_run()):
         is_temporary = Path(entry.file).name == plan.file.name

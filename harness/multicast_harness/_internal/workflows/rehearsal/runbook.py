@@ -6,11 +6,13 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass
 from functools import cached_property
 
+from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.rehearsal.instructions.model import CommandBlock, Instructions
 from multicast_harness._internal.workflows.rehearsal.instructions.steps import step_instructions
 from multicast_harness._internal.workflows.rehearsal.instructions.switches import save_commands
+from multicast_harness._internal.workflows.rehearsal.known_limits import step_limits
 from multicast_harness._internal.workflows.rehearsal.observation import StepResult
 from multicast_harness._internal.workflows.rehearsal.ordering.steps import StepTransition
 from multicast_harness._internal.workflows.rehearsal.rehearser import ProcedureTrial
@@ -250,6 +252,21 @@ class Runbook:
             for rollback_step in step.rollback_steps:
                 reasons += _describe_obstacles(rollback_step, label=f"the way back from step {step.number}")
         return reasons
+
+    @property
+    def limits(self) -> list[Assumption]:
+        """The known limits that could hide the harm of a step or of a rehearsed way back."""
+        start = self.trial.results[0].slot.transition.before
+        limits: list[Assumption] = []
+        for step in self.steps:
+            limits += step_limits(start, step.result.slot, f'step {step.number}, "{step.text}",')
+            for rollback_step in step.rollback_steps:
+                limits += step_limits(
+                    start, rollback_step.result.slot, f"the way back from step {step.number}"
+                )
+            if step.rollback is not None:
+                limits += step.rollback.assumptions
+        return limits
 
     def as_data(self) -> dict[str, object]:
         """Return the runbook as a JSON object."""

@@ -42,6 +42,7 @@ from multicast_harness._internal.workflows.replica.site_replica import SOURCE
 
 DEFAULT_WITHIN_S = 1800.0
 _NO_REPLICA = "no replica runs"
+_REPEAT = "run the command again"
 _FENCING_PROGRAMS = {"proxmox": (), "pacemaker": ("pacemakerd",), "sbd": ("pacemakerd", "sbd")}
 
 
@@ -123,13 +124,13 @@ def _choose_lab(request: RehearsalRequest) -> _LabChoice:
     rollout = request.rollout
     obstacles = list(dict.fromkeys(coverage.obstacles(rollout.states, rollout.source)))
     if not request.lab:
-        obstacles.append(_only_predicted("--no-lab is set"))
+        obstacles.append(_only_predicted("--no-lab is set", "run the command again without --no-lab"))
     if obstacles:
         return _LabChoice(obstacles=tuple(obstacles))
     try:
         return _LabChoice(backend=_choose_backend())
     except HostError as error:
-        return _LabChoice(obstacles=(_only_predicted(error.missing),), error=error)
+        return _LabChoice(obstacles=(_only_predicted(error.missing, error.cure),), error=error)
 
 
 _START_UP_S = 2.0
@@ -163,12 +164,12 @@ def _describe_abort(outcome: RehearsalOutcome, error: BaseException) -> Unverifi
     """Return the finding for a lab that has failed or has been interrupted."""
     cause = "the lab was interrupted" if isinstance(error, KeyboardInterrupt) else "the lab failed"
     if outcome.main.is_rehearsed:
-        return Unverified(file="", reason=f"the rehearsal is incomplete, because {cause}")
-    return _only_predicted(cause)
+        return Unverified(file="", reason=f"the rehearsal is incomplete, because {cause}", remedy=_REPEAT)
+    return _only_predicted(cause, _REPEAT)
 
 
-def _only_predicted(cause: str) -> Unverified:
-    return Unverified(file="", reason=f"the steps were only predicted, because {cause}")
+def _only_predicted(cause: str, remedy: str) -> Unverified:
+    return Unverified(file="", reason=f"the steps were only predicted, because {cause}", remedy=remedy)
 
 
 def _result(
@@ -231,7 +232,7 @@ def _unapplied(outcome: RehearsalOutcome, parser: StepParser, source: str) -> It
     missing = _missing_steps(parser, final_state(parser.old, transitions))
     if missing and main.harmful_step is None:
         reason = f"the steps do not lead to the new state; these are missing: {'; '.join(missing)}"
-        yield Unverified(file="", reason=reason)
+        yield Unverified(file="", reason=reason, remedy="add the missing steps")
     yield from _unknown_needs(main)
     yield from coverage.blocking_bridges(transitions)
     yield from coverage.distrusted_device(parser.old, parser.new, source)
@@ -246,7 +247,7 @@ def _unknown_needs(trial: ProcedureTrial) -> Iterator[Unverified]:
             reason = (
                 f"{need.title} is unknown, because {need.reason}; --ignore-need {need.name} leaves it out"
             )
-            yield Unverified(file="", reason=reason)
+            yield Unverified(file="", reason=reason, remedy=f"add --ignore-need {need.name}")
 
 
 def _missing_steps(parser: StepParser, state: SiteState) -> list[str]:

@@ -109,6 +109,9 @@ class Investigation:
         """The differences between the replica and the real network."""
         code = AssumptionCode.REPLICA_STAND_IN
         stand_ins = [code.assumption(file=SOURCE, reason=text) for text in self._stand_ins()]
+        if self.has_stand_in_daemon:
+            reason = f"{self._describe_stand_in_daemon()}, and its configuration is not tested"
+            stand_ins.append(AssumptionCode.REPLICA_INCOMPLETE.assumption(file=SOURCE, reason=reason))
         return (*stand_ins, *self.replica.assumptions)
 
     @property
@@ -131,12 +134,11 @@ class Investigation:
                 f"{first_sender} is assumed to have sent first, with empty neighbour and connection tables; "
                 "the fault does not appear otherwise"
             )
-        untested = "and its configuration is not tested"
-        if isinstance(self.daemon, Corosync) and not self.runs_real_daemon:
-            reason = self.daemon.runs.why_built_in
-            yield f"corosync {reason}, so the built-in cluster node stands in for it, {untested}"
-        elif self.has_stand_in_daemon:
-            yield f"keepalived is not installed on this machine, so probes stand in for it, {untested}"
+
+    def _describe_stand_in_daemon(self) -> str:
+        if isinstance(self.daemon, Corosync):
+            return f"corosync {self.daemon.runs.why_built_in}, so the built-in cluster node stands in for it"
+        return "keepalived is not installed on this machine, so probes stand in for it"
 
 
 def investigate(site: Site, question: Question, on_progress: Callable[[str], None]) -> Investigation:

@@ -15,6 +15,7 @@ from multicast_harness._internal.reporting.text.assumptions import block
 from multicast_harness._internal.scenario.model import Environment
 from multicast_harness._internal.scenario.source.duration import text as seconds
 from multicast_harness._internal.text import count
+from multicast_harness._internal.verdict import decide
 from multicast_harness._internal.workflows.search.schedule import Schedule, Trial, timeline
 from multicast_harness._internal.workflows.search.space import KINDS, FaultSpace
 
@@ -81,13 +82,15 @@ class SearchResult:
     @property
     def exit_code(self) -> ExitCode:
         """The exit code of ``mcast search``."""
-        if self.failure is not None:
-            return ExitCode.FAILED
-        if self.interrupted:
+        if self.failure is None and self.interrupted:
             return ExitCode.INTERRUPTED
-        if self.inconclusive or not self.passed or self._is_mostly_skipped:
-            return ExitCode.UNVERIFIED
-        return ExitCode.UNVERIFIED if self.strict and self.assumptions else ExitCode.PASSED
+        failures = [] if self.failure is None else [self.failure]
+        doubts: list[object] = [*self.inconclusive]
+        if not self.passed or self._is_mostly_skipped:
+            doubts.append("too few schedules ran")
+        if self.strict:
+            doubts += self.assumptions
+        return decide(failures, doubts).exit_code
 
     @property
     def _is_mostly_skipped(self) -> bool:

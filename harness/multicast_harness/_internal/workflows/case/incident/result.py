@@ -18,12 +18,13 @@ from multicast_harness._internal.reporting.case import (
     ReplayStatus,
 )
 from multicast_harness._internal.terminal import replace_unprintable
+from multicast_harness._internal.verdict import Claim, Context, decide
 from multicast_harness._internal.workflows.audit.impact import describe
 from multicast_harness._internal.workflows.audit.model import RemedyKind
 from multicast_harness._internal.workflows.audit.remedies import Candidate, remedy_change
 from multicast_harness._internal.workflows.case.change import patch_steps, with_applied_change
-from multicast_harness._internal.workflows.case.incident.doubts import find_omissions
 from multicast_harness._internal.workflows.case.incident.experiment import ReplayExperiment
+from multicast_harness._internal.workflows.case.incident.omissions import find_omissions
 from multicast_harness._internal.workflows.case.incident.remedies import (
     RemedyTrial,
     find_weakness,
@@ -120,9 +121,10 @@ def describe_experiment(experiment: ReplayExperiment, site: Site, facts: FactInd
     script, differences = fault.setup.script, experiment.differences(fault)
     status = ReplayStatus.PREDICTED if fault.backend == MODEL else ReplayStatus.REPRODUCED
     fix = precaution = None
-    omissions = []
+    omissions: tuple[Assumption, ...] = ()
     if chosen is not None and chosen.confirmed is not None:
-        omissions = find_omissions(chosen, site, facts)
+        context = Context(Claim.REPLAY, uses_multicast=chosen.setup.network.audited.uses_multicast)
+        omissions = decide((), find_omissions(chosen, site, facts), context).doubts
     if chosen is not None and script.trigger.origin == LOGGED:
         fix = _fix(chosen, fault, site, omissions)
     elif chosen is not None and not differences:
@@ -149,12 +151,11 @@ def describe_experiment(experiment: ReplayExperiment, site: Site, facts: FactInd
         differences=tuple(differences),
         remedies=tuple(remedies),
     )
-    stand_ins = [AssumptionCode.REPLICA_STAND_IN.assumption(file=SOURCE, reason=r) for r in _stand_ins(fault)]
     return Replay(
         report=report,
         fix=fix,
         precaution=precaution,
-        assumptions=(*omissions, *stand_ins),
+        assumptions=(*omissions, *_stand_ins(fault)),
         fault=None if differences else fault,
         remedy=chosen,
     )
@@ -243,7 +244,7 @@ def _fix(trial: RemedyTrial, fault: ReplayRun, site: Site, omissions: Sequence[A
     doubts = tuple(_doubts(trial, fault, omissions))
     fix = CaseFix(
         text=_clause(trial.candidate),
-        is_verified=not doubts,
+        is_verified=decide((), doubts).is_passed,
         tested_in=MODEL if trial.confirmed is None else "replica",
         notes=tuple(filter(None, (trial.drawback, *doubts))),
         change=remedy_change(trial.candidate, before, after),
@@ -260,7 +261,16 @@ def _fix(trial: RemedyTrial, fault: ReplayRun, site: Site, omissions: Sequence[A
     return fix if fix.steps else replace(fix, steps=tuple(patch_steps(fix.change)))
 
 
-def _stand_ins(fault: ReplayRun) -> Iterator[str]:
+def _stand_ins(fault: ReplayRun) -> Iterator[Assumption]:
+    """Yield the differences between the replay and the real site."""
+    for reason in _describe_stand_ins(fault):
+        yield AssumptionCode.REPLICA_STAND_IN.assumption(file=SOURCE, reason=reason)
+    if fault.backend != MODEL and not has_corosync():
+        reason = "corosync is not installed on this machine, so the built-in cluster node stands in for it"
+        yield AssumptionCode.REPLICA_INCOMPLETE.assumption(file=SOURCE, reason=reason)
+
+
+def _describe_stand_ins(fault: ReplayRun) -> Iterator[str]:
     setup = fault.setup
     yield "the replay uses the network that mcast import writes, without any other state of the hosts"
     if (policy := setup.network.cluster.fencing) is not None:
@@ -271,5 +281,3 @@ def _stand_ins(fault: ReplayRun) -> Iterator[str]:
         yield "no log shows the congested queue, so it is assumed to delay frames by the token timeout"
     if setup.clock.is_shortened:
         yield "the long periods without any event are shortened"
-    if fault.backend != MODEL and not has_corosync():
-        yield "corosync is not installed on this machine, so the built-in cluster node stands in for it"

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause
 from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
 from multicast_harness._internal.ingest.bundles import Member
@@ -12,6 +13,7 @@ from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.reporting.case import CaseFix, FixStep
 from multicast_harness._internal.site.changes import ManualEdit, SiteChange, SiteEdit
 from multicast_harness._internal.terminal import replace_unprintable
+from multicast_harness._internal.verdict import Claim, Context, decide
 from multicast_harness._internal.workflows.case.repair import command_steps
 from multicast_harness._internal.workflows.case.replica.causes import NO_VOTE_KEY
 from multicast_harness._internal.workflows.case.replica.description import absent_nodes, needs_further_fault
@@ -42,19 +44,31 @@ def replica_fix(
     if not findings.heals:
         remaining.append("a further fault, because the replica is not healthy after this fix")
     on_hosts = [(suspect, change) for suspect, change in findings.corrections if change.on_switch is None]
-    has_gaps = bool(investigation.omissions) or investigation.has_stand_in_daemon
-    is_certain = is_conclusive and not has_gaps and not investigation.is_ambiguous
+    decision = decide((), _doubts(investigation, is_conclusive=is_conclusive), Context(Claim.DIAGNOSIS))
     switch_steps, switch_edits = _switch_changes(investigation)
     notes = [*findings.doubts, *_notes(investigation)]
     return CaseFix(
         change=SiteChange(edits=(*switch_edits, *host_edits(on_hosts, members))),
         text=fix_text(findings.corrections),
-        is_verified=is_certain and findings.is_verified,
+        is_verified=decision.is_passed,
         tested_in="replica",
         steps=(*switch_steps, *fix_steps(on_hosts), *_restarts(investigation)),
         notes=tuple(replace_unprintable(note) for note in notes),
         remaining=tuple(remaining),
     )
+
+
+def _doubts(investigation: Investigation, *, is_conclusive: bool) -> Iterator[object]:
+    """Yield the limits of the experiments, and the differences between the replica and the real site."""
+    if not is_conclusive or investigation.is_ambiguous:
+        yield "the replica does not establish the cause"
+    if not investigation.findings.is_verified:
+        yield "the repairs have not healed the running replica without side effects"
+    # Of the state that was not restored, only the part that the cluster's traffic may meet is a doubt.
+    yield from investigation.omissions
+    for assumption in investigation.assumptions:
+        if assumption.code is not AssumptionCode.STATE_NOT_RESTORED:
+            yield assumption
 
 
 def _remaining_faults(investigation: Investigation, others: Sequence[Cause]) -> Iterator[str]:

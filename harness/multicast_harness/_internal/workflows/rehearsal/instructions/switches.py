@@ -24,6 +24,7 @@ from multicast_harness._internal.workflows.rehearsal.ordering.switch_commands im
 from multicast_harness._internal.workflows.rehearsal.ordering.switch_settings import settings_to_change
 
 _NO_COMMANDS = "Enter no commands, because this step changes no line of the configuration."
+_IN_PLACE_NOTE = "If a line replaces another, change it in place. Removing it first can interrupt traffic."
 _ACCESS_LIST_NOTE = "Ignore the sequence numbers and the counters. The switch may print ports by their names."
 _VLAN_LIST_NOTE = "The switch may print a long list of VLANs on several lines."
 _VLAN_BLOCK_NOTE = (
@@ -93,7 +94,10 @@ def _change(name: str, before: SiteState, after: SiteState) -> Iterator[CommandB
     if chosen.withheld:
         sentences = settings_to_change(old, new) or [_NO_COMMANDS]
         reason = f"The commands are withheld, because {chosen.withheld}."
-        yield _manual(name, *sentences, notes=[reason, *warnings])
+        notes = [reason, *warnings]
+        if len(sentences) > 1:
+            notes.append(_IN_PLACE_NOTE)
+        yield _manual(name, *sentences, notes=notes)
     elif script.lines:
         yield CommandBlock(
             devices=(name,), lines=script.lines, kind=CommandKind.SWITCH, notes=(*script.notes, *warnings)

@@ -1,7 +1,7 @@
-"""Find the reasons why a remedy that survives the replay in a lab may still fail on the real site.
+"""Find the input that the replay of an incident lacks.
 
-The audit decides which assumptions of the imported network can hide a failure, and the replica decides which
-host state the cluster's traffic may depend on. This module applies both decisions to a remedy.
+The replica decides which host state the cluster's traffic may depend on, and this module applies that
+decision to a remedy.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from ipaddress import ip_network
 from itertools import pairwise
 from socket import IPPROTO_TCP
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode, AssumptionKind
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import Queue
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import cluster_paths
@@ -23,7 +23,6 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.plan.relevance import relevant_assumptions
 from multicast_harness._internal.site.firewall import may_drop
 from multicast_harness._internal.site.names import match_device_name
-from multicast_harness._internal.workflows.audit.coverage import can_hide_failure
 from multicast_harness._internal.workflows.audit.model import RemedyKind
 from multicast_harness._internal.workflows.case.incident.remedies import RemedyTrial
 from multicast_harness._internal.workflows.fix.firewall_candidates import filtering_tables
@@ -35,8 +34,6 @@ from multicast_harness._internal.workflows.replica.kernel_state.model import Hos
 from multicast_harness._internal.workflows.replica.omissions import HostTraffic, relevant_omissions
 from multicast_harness._internal.workflows.replica.site_replica import plan_of
 
-_CONFIRMED_BY_LOGS = frozenset({AssumptionKind.GUESS, AssumptionKind.VENDOR_DEFAULT})
-"""The kinds of assumption that supply a missing value. The match with the logs tests them."""
 _RECOVERY_OPTIONS = re.compile(
     r"\.neigh\..*(?:time|solicit)|evict_nocarrier|with_linkdown|drop_gratuitous_arp|drop_unsolicited_na"
     r"|conntrack_udp_timeout|^(?:ageing_time|learning|flood|all_slaves_active)$"
@@ -45,14 +42,9 @@ _RECOVERY_OPTIONS = re.compile(
 
 
 def find_omissions(trial: RemedyTrial, site: Site, facts: FactIndex) -> list[Assumption]:
-    """Return the input that the replay lacks, and that may affect the cluster after a remedy."""
-    omissions = []
+    """Return the assumptions of the replayed network, and the omitted host state that a remedy may need."""
     plan = plan_of(trial.with_margin.sections(is_for_lab=True))
-    for entry in relevant_assumptions(plan):
-        # The match also tests the scaled rate of a transfer, which is a part of the trigger.
-        is_confirmed = entry.kind in _CONFIRMED_BY_LOGS or entry.code is AssumptionCode.SCALED_RATE
-        if not is_confirmed and can_hide_failure(entry, trial.setup.network.audited):
-            omissions.append(entry)
+    omissions = list(relevant_assumptions(plan))
     omissions += _pasted_queues(site, facts)
     # A pvereport has no kernel state apart from the interfaces, which the importer reads.
     archives = tuple(snapshot for snapshot in site.inputs.snapshots if snapshot.format != "pvereport")

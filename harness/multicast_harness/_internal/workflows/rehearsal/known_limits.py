@@ -1,0 +1,53 @@
+"""The known limits of a rehearsal that can reverse a pass, as assumptions."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.verdicts.host_load import lateness_s, scheduling_delay
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.engine.runner.retry import UNNOTICED_TOKEN_SHARE
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.workflows.needs.balancing_bonds import balancing_assumptions
+from multicast_harness._internal.workflows.needs.state import SiteState
+from multicast_harness._internal.workflows.rehearsal.manual_changes import may_lose_quorum_midway
+from multicast_harness._internal.workflows.rehearsal.ordering.switch_commands import (
+    choose_commands,
+    switch_changes,
+)
+from multicast_harness._internal.workflows.rehearsal.schedule import Slot
+from multicast_harness._internal.workflows.replica.site_replica import SOURCE
+
+
+def step_limits(start: SiteState, slot: Slot, label: str) -> Iterator[Assumption]:
+    """Yield the limits of the step that ``label`` names. ``start`` is the state before the rollout."""
+    for name, before, after in switch_changes(slot.transition):
+        if name not in before.switches or name not in after.switches:
+            continue
+        if choose_commands(name, before, after).withheld and may_lose_quorum_midway(name, before, after):
+            reason = (
+                f"{label} changes {name} by hand, and the states between these changes are not rehearsed; "
+                "quorum depends on their order"
+            )
+            file = after.switches[name].configuration.ledger.source
+            yield AssumptionCode.MANUAL_COMMANDS.assumption(file=file, reason=reason)
+
+    # A member whose port still blocks has a carrier, so the bond already uses it.
+    for state in (slot.transition.after, *(phase.state for phase in slot.phases)):
+        assumptions = list(balancing_assumptions(start, state, label))
+        if assumptions:
+            yield from assumptions
+            return
+
+
+def load_assumptions(history: History) -> Iterator[Assumption]:
+    """Yield an assumption if this host delayed a run for long enough that corosync can notice it.
+
+    Such a delay can shorten an outage, or stop the timers of all nodes during it.
+    """
+    delay_s = lateness_s(history, history.plan.duration_s)
+    timeouts_s = [tool.token_s for tool in history.plan.tools if isinstance(tool, PlanCorosync)]
+    if delay_s >= UNNOTICED_TOKEN_SHARE * min(timeouts_s):
+        reason = f"{scheduling_delay(delay_s)}, which may have shortened an outage in the lab"
+        yield AssumptionCode.HOST_LOAD.assumption(file=SOURCE, reason=reason)
