@@ -138,7 +138,7 @@ def add_unrelated_lines(folder, rng):
 def verdicts(old, new):
     """Return the status of the check, and the status and the number of doubts of the prediction."""
     prediction = rehearse(old, new, lab=False)
-    doubts = 0 if prediction.failure else len(prediction.unapplied)
+    doubts = 0 if prediction.failure else len(prediction.open_doubts)
     return check_change(old, new, lab=False).status, prediction.status, doubts
 
 
@@ -222,7 +222,7 @@ def test_unknown_line_withholds_the_pass_only_on_a_path_with_new_traffic(
     report, prediction = check_change(old, new, lab=False), rehearse(old, new, lab=False)
 
     assert cites(report.unverified, file) is is_dependent
-    assert cites(prediction.unapplied, file) is is_dependent
+    assert cites(prediction.open_doubts, file) is is_dependent
     if is_dependent:
         assert report.status != "passed"
     else:

@@ -117,7 +117,9 @@ def test_reviewed_line_of_a_step_can_be_accepted(tmp_path):
     accept = [f"{finding.file}:{finding.line}"]
     result = rehearse(site, step=["restart sw1"], fencing="none", lab=False, accept=accept)
 
-    assert cited(result.unapplied) == set()
+    assert result.accepted == [finding]
+    assert result.unmatched == []
+    assert len(result.open_doubts) == 1  # No lab has run.
 
 
 def test_hook_of_a_host_counts_when_its_backup_card_takes_over(tmp_path):

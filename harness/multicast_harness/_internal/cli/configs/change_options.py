@@ -2,18 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, TypeVar
+from typing import TypeVar
 
 import click
 
 from multicast_harness._internal.cli.shared.site_options import site_options
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.site_options import FLAGS
-
-if TYPE_CHECKING:
-    from multicast_harness._internal.workflows.change_check.report import ChangeReport
 
 _F = TypeVar("_F", bound=Callable[..., object])
 _OPTIONS = (
@@ -44,11 +41,11 @@ def change_options(command: _F) -> _F:
     return site_options("platform", "profile", "fencing", "flows", "ignore_needs")(command)
 
 
-def warn_of_unused_acceptances(report: ChangeReport) -> None:
+def warn_of_unused_acceptances(unmatched: Iterable[str], unmatched_losses: Iterable[str]) -> None:
     """Print a warning for each ``--accept`` and ``--accept-loss`` that has no effect."""
-    for option in report.unmatched:
+    for option in unmatched:
         click.echo(f"warning: --accept {option} matches no unverified change", err=True)
-    for option in report.unmatched_losses:
+    for option in unmatched_losses:
         click.echo(f"warning: --accept-loss {option} matches no loss", err=True)
 
 

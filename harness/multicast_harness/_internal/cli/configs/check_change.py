@@ -186,7 +186,7 @@ def command(  # noqa: PLR0913  one parameter for each option
             )
     finally:
         progress.clear()
-    warn_of_unused_acceptances(report)
+    warn_of_unused_acceptances(report.unmatched, report.unmatched_losses)
     if wants_json:
         click.echo(json.dumps(report.as_data(), indent=2))
     else:

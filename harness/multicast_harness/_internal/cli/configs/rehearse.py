@@ -141,7 +141,7 @@ def command(
 
     def print_result(result: Rehearsal) -> None:
         progress.clear()
-        warn_of_unused_acceptances(result.end_state)
+        warn_of_unused_acceptances(result.unmatched, result.end_state.unmatched_losses)
         _print(result, wants_json=wants_json, show_all=show_all)
 
     try:

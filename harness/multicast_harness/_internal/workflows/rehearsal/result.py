@@ -228,6 +228,12 @@ class Rehearsal:
         return [doubt for doubt in self._limits if is_accepted(doubt, self.end_state.acceptances)]
 
     @property
+    def unmatched(self) -> list[str]:
+        """The values of ``--accept`` that match no doubt of the end state or of the steps."""
+        unused = [rule for rule in self.end_state.acceptances if not any(map(rule.covers, self._limits))]
+        return [rule.option for rule in unused if rule.option in self.end_state.unmatched]
+
+    @property
     def open_doubts(self) -> tuple[Doubt, ...]:
         """The findings and the assumptions that withhold a pass."""
         return self._decision.doubts
