@@ -28,6 +28,7 @@ from multicast_harness._internal.ingest.file_parser import InputFile
 from multicast_harness._internal.ingest.host_inputs import Selection
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.descriptions import INTERFACE
+from multicast_harness._internal.site.host_files import HOSTS_FILE, parse_hosts
 from multicast_harness._internal.site.names import match_device_name, source_device
 
 _LOCAL_SETTING = re.compile(
@@ -130,13 +131,23 @@ def _static_addresses(host: Configuration) -> set[str] | None:
 
 def host_addresses(members: Iterable[Member]) -> dict[str, str]:
     """Map host names to IPv4 addresses, for the names on which all collected copies of /etc/hosts agree."""
-    found: dict[str, set[str]] = {}
+    votes = _address_votes(members)
+    return {name: next(iter(counts)) for name, counts in votes.items() if len(counts) == 1}
+
+
+def usual_addresses(members: Iterable[Member]) -> dict[str, str]:
+    """Map each host name to the IPv4 address that most copies of /etc/hosts list for it."""
+    return {name: counts.most_common(1)[0][0] for name, counts in _address_votes(members).items()}
+
+
+def _address_votes(members: Iterable[Member]) -> dict[str, Counter[str]]:
+    votes: dict[str, Counter[str]] = {}
     for member in members:
-        if member.path == "/etc/hosts" or member.command.startswith("getent "):
-            for words in filter(None, (line.partition("#")[0].split() for line in member.lines())):
-                for name in words[1:] if parse_ipv4(words[0]) else ():
-                    found.setdefault(name.lower(), set()).add(words[0])
-    return {name: addresses.pop() for name, addresses in found.items() if len(addresses) == 1}
+        if member.path == HOSTS_FILE or member.command.startswith("getent "):
+            for entry in parse_hosts(member.lines()):
+                if entry.address.version == 4:
+                    votes.setdefault(entry.name, Counter())[str(entry.address)] += 1
+    return votes
 
 
 def identify_nodes(
@@ -150,7 +161,7 @@ def identify_nodes(
         owner = owners[0] if len(owners) == 1 else ""
         name = node.name or (node.address if address != node.address else owner)
         links = tuple((number, addresses.get(text.lower(), text)) for number, text in node.links)
-        nodes.append(replace(node, name=name, address=address, links=links))
+        nodes.append(replace(node, name=name, address=address, links=links, link_names=node.names_by_link))
     return replace(cluster, nodes=tuple(nodes))
 
 

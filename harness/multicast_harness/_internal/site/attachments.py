@@ -42,7 +42,7 @@ class FrameTracer:
     """
 
     def __init__(self, device: Device, down: Collection[str] = (), *, diverts: bool = True) -> None:
-        self._device, self.down = device, down
+        self.device, self.down = device, down
         self._network = device.network
         self.interfaces = device.network.interfaces
         tagging = (found for found in self.interfaces.values() if found.kind == "vlan" and diverts)
@@ -54,7 +54,7 @@ class FrameTracer:
 
     def masters(self, name: str) -> list[str]:
         """Return the Linux bridges and bonds that list an interface, and therefore take its frames."""
-        bridges = self._device.bridges
+        bridges = self.device.bridges
         return [m for m in self._masters.get(name, ()) if m not in bridges or bridges[m].kind != OVS]
 
     def from_host(self, name: str) -> frozenset[Attachment]:
@@ -63,14 +63,14 @@ class FrameTracer:
 
     def from_guest(self, name: str, tags: Tags = ()) -> frozenset[Attachment]:
         """Return the attachments of a guest that is connected to a bridge or to another interface."""
-        if name not in self._device.bridges:
+        if name not in self.device.bridges:
             return frozenset(self._send(name, tags, ()))
-        return frozenset(self._forward(self._device.bridges[name], "", tags, ()))
+        return frozenset(self._forward(self.device.bridges[name], "", tags, ()))
 
     def mtu(self, name: str, above: tuple[str, ...] = ()) -> int:
         """Return the MTU of an interface, which may be inherited from a bond or from the lower devices."""
         interface = self.interfaces[name]
-        if interface.master in self._device.lags:
+        if interface.master in self.device.lags:
             return self.interfaces[interface.master].mtu or STANDARD_MTU
         if interface.mtu or interface.kind not in {"vlan", "bridge", OVS_INTERNAL} or name in above:
             return interface.mtu or STANDARD_MTU
@@ -82,7 +82,7 @@ class FrameTracer:
 
     def vlan_bounds(self) -> set[int]:
         """Return the VLAN IDs that the host may treat differently from the preceding ID."""
-        ports = (*self._device.ports.values(), *self._device.lags.values())
+        ports = (*self.device.ports.values(), *self.device.lags.values())
         texts = [f"{port.allowed},{port.vlan},{port.native}" for port in ports]
         texts += [str(interface.vlan) for interface in self.interfaces.values()]
         numbers = {int(number) for text in texts for number in re.findall(r"\d+", text)}
@@ -93,21 +93,21 @@ class FrameTracer:
 
         ``port`` may name the bridge itself.
         """
-        untagged, allowed = self._vlans(self._device.bridges[bridge], port)
+        untagged, allowed = self._vlans(self.device.bridges[bridge], port)
         return untagged, frozenset(vlan for vlan in vlans if _carries(None, allowed, vlan)) - {untagged}
 
     def _send(self, name: str, tags: Tags, layers: tuple[str, ...]) -> Iterator[Attachment]:
         interface = self.interfaces.get(name)
         if interface is None or name in layers or name in self.down:
             return
-        if name in self._device.bridges:
-            yield from self._forward(self._device.bridges[name], name, tags, layers)
+        if name in self.device.bridges:
+            yield from self._forward(self.device.bridges[name], name, tags, layers)
             return
         layers = (*layers, name)
         # An internal port of Open vSwitch leads into its bridge, and a veth into the bridge of its peer.
         is_pair = interface.kind == "veth" and interface.parent in self.interfaces
         entry = interface.parent if is_pair else name
-        bridges = list(filter(None, map(self._device.bridges.get, self._masters.get(entry, ()))))
+        bridges = list(filter(None, map(self.device.bridges.get, self._masters.get(entry, ()))))
         # Of the ports of Open vSwitch, only the uplinks are reached from their bridge and belong to no other.
         is_uplink = interface.kind != OVS_INTERNAL and len(bridges) == 1 and bridges[0].name in layers
         if is_pair or (not is_uplink and any(bridge.kind == OVS for bridge in bridges)):
@@ -122,11 +122,11 @@ class FrameTracer:
 
     def _ports(self, link: HostInterface) -> list[str]:
         """Return the members of a bond, the remote endpoints of a tunnel, or else the interface itself."""
-        if tunnel := self._device.tunnels.get(link.name):
+        if tunnel := self.device.tunnels.get(link.name):
             remotes = (tunnel.remote or tunnel.group or "all peers").split(", ")
             return [f"VXLAN {tunnel.vni} to {remote}" for remote in remotes]
         members = [member.name for member in self._network.members(link)]
-        bond = self._device.lags.get(link.name)
+        bond = self.device.lags.get(link.name)
         if bond is None or (bond.lacks_members and not members):
             return [link.name]
         return [member for member in members if member not in self.down]
@@ -164,11 +164,11 @@ class FrameTracer:
         default = 0 if is_ovs else int(bridge.settings.get("default_pvid", 1)) or None
         if name == bridge.name and not is_ovs:
             # ifupdown2 adds the VLAN of each VLAN interface to the bridge itself.
-            own = _ALL_VLANS if "ifupdown" in self._device.platform else bridge.settings.get("vlans", "")
+            own = _ALL_VLANS if "ifupdown" in self.device.platform else bridge.settings.get("vlans", "")
             return int(bridge.settings.get("pvid", default or 0)) or None, str(own)
         # The settings of a veth are stored under the name of its peer if the peer has an address.
         peer = self.interfaces[name].parent if name and name not in bridge.ports else ""
-        port = self._device.ports.get(peer or name) or self._device.lags.get(name) or Port(name=name)
+        port = self.device.ports.get(peer or name) or self.device.lags.get(name) or Port(name=name)
         if port.mode == "access":
             return port.vlan, ""
         if port.mode != "trunk":

@@ -52,12 +52,25 @@ class ClusterNode:
     links: tuple[tuple[int, str], ...] = ()
     altname: str = ""
     has_votes: bool = field(default=False, compare=False, repr=False)
+    link_names: tuple[tuple[int, str], ...] = field(default=(), compare=False, repr=False)
+    """The value of ``names_by_link`` before the names were replaced with their addresses."""
+
+    @property
+    def names_by_link(self) -> tuple[tuple[int, str], ...]:
+        """The number and the lower-case host name of each link whose address the file gives as a name."""
+        if self.link_names:
+            return self.link_names
+        return tuple((number, text.lower()) for number, text in self.addresses if not _is_literal(text))
 
     @property
     def addresses(self) -> tuple[tuple[int, str], ...]:
         """The link or ring number and the address of each of the node's addresses, in any format."""
         rings = enumerate((self.address, self.altname))
         return self.links or tuple((number, address) for number, address in rings if address)
+
+
+def _is_literal(address: str) -> bool:
+    return ":" in address or address.replace(".", "").isdecimal()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -360,6 +360,12 @@ def has_trait(section: str, name: str, traits: Trait) -> bool:
     return key is not None and bool(key.traits & traits)
 
 
+def is_default(section: str, name: str, value: str) -> bool:
+    """Return whether a key of corosync.conf has the value that it would have without its line."""
+    key = find_key(section, name)
+    return key is not None and value == key.default
+
+
 def key_names(section: str) -> frozenset[str]:
     """Return the names of the keys that have a separate row in a section."""
     return frozenset(KEYS.get(section, ())) - {HEADER, ANY}

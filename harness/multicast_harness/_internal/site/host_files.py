@@ -2,13 +2,43 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
+from ipaddress import IPv4Address, IPv6Address, ip_address
+from typing import NamedTuple
 
 from multicast_harness._internal.site.firewall import Table
 
 HOSTS_FILE = "/etc/hosts"
+
+
+class HostsEntry(NamedTuple):
+    """One name on a line of /etc/hosts. The name is in lower case, because the resolver ignores case."""
+
+    name: str
+    address: IPv4Address | IPv6Address
+    line: int
+
+
+def parse_hosts(lines: Iterable[str]) -> Iterator[HostsEntry]:
+    """Parse /etc/hosts or the output of ``getent hosts``. A line without a valid address is skipped."""
+    for number, line in enumerate(lines, 1):
+        first, *names = line.partition("#")[0].lower().split() or [""]
+        try:
+            address = ip_address(first)
+        except ValueError:
+            continue
+        for name in names:
+            yield HostsEntry(name, address, number)
+
+
+def effective_entries(lines: Iterable[str]) -> dict[tuple[str, int], HostsEntry]:
+    """Return the first entry of /etc/hosts for each name and IP version, which programs use."""
+    entries: dict[tuple[str, int], HostsEntry] = {}
+    for entry in parse_hosts(lines):
+        entries.setdefault((entry.name, entry.address.version), entry)
+    return entries
 
 
 @dataclass(frozen=True, eq=False, kw_only=True)

@@ -142,12 +142,14 @@ class HostRoute:
     """A unicast route in a host's main table. The routes to the host's own subnets are implicit.
 
     ``interface`` is empty if the route names no interface, and its gateway is in none of the host's subnets.
+    If ``is_onlink`` is true, the route is usable even if its gateway is outside the subnets of its interface.
     """
 
     destination: IPv4Network | IPv6Network
     gateway: IPv4Address | IPv6Address | None
     interface: str
     metric: int = 0
+    is_onlink: bool = False
     line: int = field(default=0, compare=False)
 
 

@@ -15,6 +15,7 @@ from multicast_harness._internal.net.protocols.link_aggregation import HashPolic
 from multicast_harness._internal.site.cabling import Candidate
 from multicast_harness._internal.site.descriptions import contains_name
 from multicast_harness._internal.site.devices import Port, Settings
+from multicast_harness._internal.site.host_settings.defaults import USUAL_MIIMON_MS, bond_mode, resolve_bond
 from multicast_harness._internal.site.port_selection import PortLink, pair_cards, physical_links
 
 _MODES = {
@@ -35,12 +36,11 @@ BOND_LACP = {"802.3ad": "active", "balance-xor": "off"}
 """The LACP mode of each bonding mode that needs a LAG on the switch."""
 _MAX_BOND_MEMBERS = 8
 """The maximum number of member links of a bond in a scenario."""
-_MIIMON_MS = 100
 
 
 def kernel_mode(bond: Port) -> str:
     """Return the bonding mode that stands for that of a host's bond, or "" if the mode is unknown."""
-    return _MODES.get(bond.bundling or "balance-rr", "")
+    return _MODES.get(bond_mode(bond), "")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -75,8 +75,8 @@ def bond(
     members = list(own.members) if own is not None else []
     cables = physical_links(places)
     count = min(len(members) or len(cables), _MAX_BOND_MEMBERS)
-    bundling = own.bundling if own is not None else _switch_lag_mode(cables) if way is None else ""
-    mode = _MODES.get(bundling or ("balance-rr" if own is not None else ""))
+    bundling = bond_mode(own) if own is not None else _switch_lag_mode(cables) if way is None else ""
+    mode = _MODES.get(bundling)
     if mode is None or count < 2:
         return None
     paired = pair_cards(members, cables)[:count] if members else cables[:count]
@@ -91,7 +91,7 @@ def bond(
     as_one = tuple(sorted(set(ends))) if mode in _HASHING_MODES and len(set(ends)) > 1 else ()
     return DraftBond(
         mode=mode,
-        settings=dict(_settings(own, mode, members)),
+        settings=dict(_settings(way, mode, members)),
         ends=as_one[:1] * count if as_one else ends,
         as_one=as_one if cables else (),
         why="; ".join(dict.fromkeys(whys)),
@@ -125,9 +125,11 @@ def _switch_lag_mode(cables: Sequence[PortLink[Candidate]]) -> str:
     return found.pop() if len(found) == 1 else ""
 
 
-def _settings(own: Port | None, mode: str, members: Sequence[str]) -> Iterator[tuple[str, ScenarioValue]]:
+def _settings(way: Uplink | None, mode: str, members: Sequence[str]) -> Iterator[tuple[str, ScenarioValue]]:
     """Yield the bond settings that differ from the defaults."""
-    found = own.settings if own is not None else {}
+    if way is None or way.bond is None:
+        return
+    found = resolve_bond(way.host.device, way.bond)
     if mode == "802.3ad" and found.get("lacp_rate") == "fast":
         yield "lacp_rate", "fast"
     policy = str(found.get("xmit_hash_policy", "")).replace("encap", "layer")
@@ -139,13 +141,14 @@ def _settings(own: Port | None, mode: str, members: Sequence[str]) -> Iterator[t
             yield "primary_reselect", found["primary_reselect"]
     if mode not in _HASHING_MODES and "resend_igmp" in found:
         yield "resend_igmp", found["resend_igmp"]
-    yield from _link_monitor(found, mode)
+    yield from _link_monitor(found, mode, is_specified="miimon" in way.bond.settings)
 
 
-def _link_monitor(found: Settings, mode: str) -> Iterator[tuple[str, ScenarioValue]]:
+def _link_monitor(found: Settings, mode: str, *, is_specified: bool) -> Iterator[tuple[str, ScenarioValue]]:
     """Yield the settings of the ARP monitor or of the MII monitor.
 
-    If a host sets both, its tools decide which one runs. The ARP monitor is then left to an assumption.
+    If a host sets both, its tools decide which one runs. The ARP monitor is then left to an assumption. A
+    bond without a monitor is assumed to use the usual interval, unless its files specify ``miimon``.
     """
     is_optional = mode in {"active-backup", "balance-xor"}  # The other modes always use the MII monitor.
     if is_optional and "arp_interval" in found and "arp_ip_target" in found and not found.get("miimon"):
@@ -154,11 +157,11 @@ def _link_monitor(found: Settings, mode: str) -> Iterator[tuple[str, ScenarioVal
         if "arp_validate" in found:
             yield "arp_validate", found["arp_validate"]
         return
-    miimon = found.get("miimon", _MIIMON_MS)
-    if not miimon and is_optional:
+    miimon = found.get("miimon")
+    if is_specified and not miimon and is_optional:
         yield "miimon", "0ms"
         return
-    if miimon not in {0, _MIIMON_MS}:
+    if miimon and miimon != USUAL_MIIMON_MS:
         yield "miimon", f"{miimon}ms"
     for key in ("updelay", "downdelay"):
         if key in found:

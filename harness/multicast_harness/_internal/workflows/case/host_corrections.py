@@ -10,9 +10,9 @@ from multicast_harness._internal.ingest.draft.site_network.hosts import Host, Ow
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.ceph import CephConfig
 from multicast_harness._internal.site.changes import HostCommands
+from multicast_harness._internal.site.host_settings.interfaces import bond_options
 from multicast_harness._internal.workflows.case.attribution import SIZE_CAUSES, VLAN_CAUSES, Keys
 from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses
-from multicast_harness._internal.workflows.planned.network_settings import Key, configured_settings
 
 _ADDRESS_CAUSES = ("address-missing",)
 _PREFIX, _VLAN, _MTU, _MODE = "prefix length", "VLAN ID", "MTU", "bond mode"
@@ -134,5 +134,5 @@ def _path_settings(host: Host, own: OwnAddress) -> dict[str, dict[str, object]]:
             if vlan := host.tracer.interfaces[name].vlan:
                 found[_VLAN][name] = vlan
             if name in host.device.lags:
-                found[_MODE][name] = configured_settings(host.device)[Key(name, "mode")] or "balance-rr"
+                found[_MODE][name] = bond_options(host.device, host.device.lags[name])["mode"]
     return found

@@ -12,6 +12,7 @@ from multicast_harness._internal.ingest.configs.linux.ceph import network_digest
 from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
 from multicast_harness._internal.ingest.host_inputs import network_files
 from multicast_harness._internal.ingest.service_inputs import read_text
+from multicast_harness._internal.site.host_files import HOSTS_FILE
 
 _SETTINGS_COMMAND = re.compile(
     r"firewall-cmd |ufw |ipset |tc |(?:ip6?|eb)tables|ip(?: -\w+)* (?:route|rule|xfrm policy)\b"
@@ -77,7 +78,7 @@ def _include_lines(inputs: Inputs) -> Iterator[Member]:
 
 def is_compared_separately(member: Member) -> bool:
     """Return whether a file is compared by its meaning instead of line by line."""
-    return is_proxmox_file(member) or bool(service_of(member))
+    return is_proxmox_file(member) or bool(service_of(member)) or member.path == HOSTS_FILE
 
 
 def is_sysctl(member: Member) -> bool:

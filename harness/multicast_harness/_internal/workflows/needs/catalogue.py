@@ -79,7 +79,7 @@ def list_needs(state: SiteState) -> Iterator[Need]:
 
 def corosync_needs(state: SiteState) -> Iterator[Need]:
     """Yield a need for each corosync link, and one for the quorum device."""
-    daemons = tuple((node, ByIdentity(config)) for node, config in state.running.items())
+    daemons = tuple((node, ByIdentity(state.resolved_running(node))) for node in state.running)
     with_files = frozenset(name for name, host in state.hosts.items() if host.configuration)
     yield from _link_needs(daemons, with_files)
     need = Need(name=QUORUM_DEVICE, title="quorum device", kind=NeedKind.DEVICE)

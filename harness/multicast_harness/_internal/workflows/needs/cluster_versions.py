@@ -8,7 +8,7 @@ from ipaddress import IPv4Address
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import HarnessError, Problem
-from multicast_harness._internal.ingest.cluster_inputs import choose_cluster, identify_nodes
+from multicast_harness._internal.ingest.cluster_inputs import choose_cluster, identify_nodes, usual_addresses
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.cluster_networks import parse_ipv4
 from multicast_harness._internal.ingest.draft.hosts.uplinks import ipv4_addresses, possible_host_names
@@ -167,8 +167,10 @@ def _bound_address(host: Configuration, bind_address: IPv4Address) -> str:
 
 
 def _with_addresses(config: ClusterConfig, site: Site, old: Site) -> ClusterConfig:
-    """Replace the host names that /etc/hosts resolves."""
-    addresses = old.host_addresses | site.host_addresses
+    """Replace the host names that /etc/hosts resolves. ``SiteState`` applies each node's deviations."""
+    addresses = (
+        usual_addresses(site.inputs.members) | usual_addresses(old.inputs.members) | site.host_addresses
+    )
     config = identify_nodes(config, site.hosts, addresses)
     if (device := config.quorum.device) is not None:
         device = replace(device, host=addresses.get(device.host.lower(), device.host))

@@ -290,6 +290,10 @@ class Tracer:
         A host in a routed mesh has the same address on each of its cards, so only the cable identifies it.
         """
         interfaces = [entry.interface for entry in receiver.addresses if entry.value.ip == address]
+        # The router has the same gateway address on its link to each host that has a subnet by itself.
+        for route in receiver.routes if receiver.is_router else ():
+            if route.interface in interfaces and sender.find(route.destination.network_address):
+                return route.interface
         far_cards = self._far_cards(sender, out_interface)
         for interface in interfaces:
             if any(card in far_cards for card in _cards_below(receiver, interface)):

@@ -6,9 +6,10 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from ipaddress import IPv4Interface, IPv4Network, IPv6Interface, IPv6Network, ip_interface
 
-from multicast_harness._internal.ingest.draft.site_network.hosts import Host, create_stand_in
+from multicast_harness._internal.ingest.draft.site_network.hosts import Host, Uplink, create_stand_in
 from multicast_harness._internal.ingest.draft.site_network.wiring import Wiring
 from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.site.hosts import HostRoute
 
 ROUTER = "gateway"
 """The name of the stand-in that has the nodes' gateway addresses, and all needed addresses behind them."""
@@ -23,6 +24,11 @@ class OutsideHosts:
         """The addresses of each stand-in, by the names of its cards."""
         self.remote: list[Address] = []
         """The addresses of the servers that are in no subnet of a host."""
+        self._peer_gateways: dict[_InterfaceAddress, Address] = {}
+        """The gateway of each host address that forms a subnet by itself, as at many hosting providers.
+
+        ``cards`` lists the host's address for the router's card, so that both are placed in the same VLAN.
+        """
 
     def add_servers(
         self, servers: Iterable[tuple[str, Address]], host_addresses: list[_InterfaceAddress]
@@ -49,10 +55,22 @@ class OutsideHosts:
             for route in host.routes:
                 if route.gateway is None or route.gateway in taken:
                     continue
+                if route.is_onlink:
+                    self._add_peer_gateway(host, route.interface, route.gateway)
+                    continue
                 subnet = subnet_containing(route.gateway, own_addresses)
                 served_subnets = {address.network for address in router_cards.values()}
                 if subnet is not None and subnet not in served_subnets:
                     router_cards[f"eth{len(router_cards)}"] = ip_interface((route.gateway, subnet.prefixlen))
+
+    def _add_peer_gateway(self, host: Host, interface: str, gateway: Address) -> None:
+        """Give the router a gateway outside the subnets of a host, if no gateway could be inside them."""
+        router_cards = self.cards[ROUTER]
+        for own in host.addresses:
+            is_single = own.value.network.num_addresses == 1 and own.value.version == gateway.version
+            if own.interface == interface and is_single and own.value not in self._peer_gateways:
+                self._peer_gateways[own.value] = gateway
+                router_cards[f"eth{len(router_cards)}"] = own.value
 
     def connect(self, wiring: Wiring) -> dict[str, Host]:
         """Add the cables of the stand-ins to ``wiring``, and return the stand-ins by their names."""
@@ -63,14 +81,24 @@ class OutsideHosts:
             # A port description may use either name for the server of the quorum device.
             aliases = ["qnetd", "qdevice"] if name.startswith("qnetd") else []
             uplinks = wiring.connect_stand_in([name, *aliases], cards, {})
-            if name == ROUTER:
-                # The router answers for the remote servers, on its first interface.
-                tagged_addresses = next(iter(uplinks.values()))
-                tag, _ = tagged_addresses[0]
-                for address in self.remote:
-                    tagged_addresses.append((tag, ip_interface(address)))
-            stand_ins[name] = replace(create_stand_in(name, uplinks), is_router=name == ROUTER)
+            stand_ins[name] = (
+                self._create_router(uplinks) if name == ROUTER else create_stand_in(name, uplinks)
+            )
         return stand_ins
+
+    def _create_router(self, uplinks: Mapping[Uplink, list[tuple[int, _InterfaceAddress]]]) -> Host:
+        routes = []
+        for uplink, tagged_addresses in uplinks.items():
+            for index, (tag, address) in enumerate(tagged_addresses):
+                if address in self._peer_gateways:
+                    tagged_addresses[index] = tag, ip_interface(self._peer_gateways[address])
+                    interface = f"{uplink.name}.{tag}" if tag else uplink.name
+                    routes.append(HostRoute(destination=address.network, gateway=None, interface=interface))
+        # The router answers for the remote servers, on its first interface.
+        tagged_addresses = next(iter(uplinks.values()))
+        tag, _ = tagged_addresses[0]
+        tagged_addresses += [(tag, ip_interface(address)) for address in self.remote]
+        return replace(create_stand_in(ROUTER, uplinks, routes), is_router=True)
 
     def _taken_addresses(self, host_addresses: Iterable[_InterfaceAddress]) -> set[Address]:
         taken: set[Address] = {address.ip for address in host_addresses}

@@ -11,6 +11,8 @@ from dataclasses import replace
 from multicast_harness._internal.scenario.cluster_config.editing import text_with_settings
 from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
 from multicast_harness._internal.site.cluster import ClusterConfig, Program
+from multicast_harness._internal.site.corosync_keys import is_default, split_key
+from multicast_harness._internal.site.devices import STANDARD_MTU
 from multicast_harness._internal.workflows.needs.state import cluster_nodes, link_addresses
 
 _TOTEM_KEYS = ("ip_version", "ip_dscp", "rrp_mode")
@@ -54,13 +56,13 @@ def fixed_changes(running: ClusterConfig, file: ClusterConfig) -> Iterator[str]:
     settings: dict[str, tuple[object, object]] = {
         "transport": (running.transport, file.transport),
         "cluster_name": (running.name, file.name),
-        "netmtu": (running.net_mtu, file.net_mtu),
+        "netmtu": (running.net_mtu or STANDARD_MTU, file.net_mtu or STANDARD_MTU),
         "mcastaddr": (running.group, new_group),
         "mcastport": (running.port, file.port),
     }
     if running.major_version < CURRENT_VERSION:
         settings["encryption"] = (running.knet.cipher, running.knet.hash), (file.knet.cipher, file.knet.hash)
-    old, new = dict(running.settings), dict(file.settings)
+    old, new = _without_defaults(running), _without_defaults(file)
     for name in _TOTEM_KEYS:
         settings[name] = old.get(f"totem.{name}"), new.get(f"totem.{name}")
     for name, field in _QUORUM_OPTIONS.items():
@@ -68,6 +70,10 @@ def fixed_changes(running: ClusterConfig, file: ClusterConfig) -> Iterator[str]:
     for name, (before, after) in settings.items():
         if before != after:
             yield name
+
+
+def _without_defaults(config: ClusterConfig) -> dict[str, str]:
+    return {key: value for key, value in config.settings if not is_default(*split_key(key), value)}
 
 
 def reloaded(running: ClusterConfig, file: ClusterConfig) -> ClusterConfig:

@@ -9,6 +9,7 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import I
 from multicast_harness._internal.ingest.cluster_inputs import cluster_differences
 from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
+from multicast_harness._internal.ingest.draft.site_network.inactive_interfaces import inactive_interfaces
 from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.ingest.host_inputs import RunningState, network_files
 from multicast_harness._internal.ingest.load import Site
@@ -16,7 +17,6 @@ from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.workflows.needs.cluster_versions import resolve_clusters
 from multicast_harness._internal.workflows.needs.evidence import listing_of, read_evidence
-from multicast_harness._internal.workflows.needs.interfaces import inactive_interfaces
 from multicast_harness._internal.workflows.needs.state import SiteState, cluster_nodes
 
 # --- interfaces ---------------------------------------------------------------------------------------------

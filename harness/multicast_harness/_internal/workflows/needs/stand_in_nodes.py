@@ -88,5 +88,5 @@ def stand_in_assumptions(state: SiteState, source: str) -> Iterator[Assumption]:
         yield code.assumption(file=source, reason=reason)
     for name in stand_ins:
         if name not in nodes:
-            addresses = ", ".join(str(address.value.ip) for address in state.hosts[name].addresses)
+            addresses = ", ".join(dict.fromkeys(str(own.value.ip) for own in state.hosts[name].addresses))
             yield code.assumption(file=source, reason=f"a host without a firewall stands in for {addresses}")

@@ -117,6 +117,8 @@ class SiteState:
     """The files of Ceph and keepalived, by their host and name. The host of ceph.conf is empty."""
     monitor_map: tuple[tuple[Address, tuple[int, ...]], ...] = ()
     """Ceph's original monitors, once a step has replaced ceph.conf. That file does not move them."""
+    resolvers: Mapping[str, Host] = field(default_factory=dict)
+    """The earlier version of each changed host, with whose /etc/hosts its corosync resolved the names."""
     unfiltered: frozenset[str] = frozenset()
     """The nodes on which the firewall of Proxmox VE is stopped."""
     off: frozenset[str] = frozenset()
@@ -136,6 +138,30 @@ class SiteState:
     def can_fence(self) -> bool:
         """Whether a node without quorum can be reset. SBD's watchdog ignores ``stonith-enabled``."""
         return self.is_armed or self.setting.policy == "sbd"
+
+    def resolved_file(self, node: str) -> ClusterConfig:
+        """Return a node's corosync.conf, with the ring names resolved by the node's own /etc/hosts."""
+        return _resolve_on(ByIdentity(self.files[node]), self.hosts.get(node))
+
+    def resolved_running(self, node: str) -> ClusterConfig:
+        """Return the configuration of a running corosync, with the addresses that it has resolved."""
+        return _resolve_on(ByIdentity(self.running[node]), self.resolvers.get(node) or self.hosts.get(node))
+
+    def has_stale_names(self, node: str) -> bool:
+        """Return whether a running corosync would resolve a ring name differently if it were restarted."""
+        current = _resolve_on(ByIdentity(self.running[node]), self.hosts.get(node))
+        return current.nodes != self.resolved_running(node).nodes
+
+    def with_host(self, host: Host) -> SiteState:
+        """Return the state with another version of a host. A running corosync keeps its addresses."""
+        resolvers = dict(self.resolvers)
+        if host.name in self.running and host.name in self.hosts:
+            resolvers.setdefault(host.name, self.hosts[host.name])
+        return replace(self, hosts={**self.hosts, host.name: host}, resolvers=resolvers)
+
+    def with_current_names(self, node: str) -> SiteState:
+        """Return the state in which corosync on a node has resolved the ring names again."""
+        return replace(self, resolvers={name: host for name, host in self.resolvers.items() if name != node})
 
     def last_running(self, node: str) -> ClusterConfig | None:
         """Return the configuration with which corosync runs or last ran on a node, or None."""
@@ -227,6 +253,25 @@ class SiteState:
             if host.find(address):
                 return name
         return ""
+
+
+@lru_cache(maxsize=512)
+def _resolve_on(config: ByIdentity[ClusterConfig], host: Host | None) -> ClusterConfig:
+    """Apply the /etc/hosts of one host to the ring names. A name that it lacks keeps its usual address."""
+    names = {} if host is None else host.names
+    nodes = []
+    for node in config.value.nodes:
+        usual = dict(node.addresses)
+        own = usual | {number: names[name] for number, name in node.names_by_link if name in names}
+        if own == usual:
+            nodes.append(node)
+            continue
+        links = tuple(own.items())
+        name = node.name or node.address
+        nodes.append(
+            replace(node, name=name, address=links[0][1], links=links, link_names=node.names_by_link)
+        )
+    return config.value if tuple(nodes) == config.value.nodes else replace(config.value, nodes=tuple(nodes))
 
 
 def _default_route_source(host: Host) -> Address | None:

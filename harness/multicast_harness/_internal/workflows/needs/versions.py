@@ -15,6 +15,7 @@ from multicast_harness._internal.ingest.draft.hosts.uplinks import possible_host
 from multicast_harness._internal.ingest.draft.progress import named_switches
 from multicast_harness._internal.ingest.draft.site_network.assumptions import guessed_links, guessed_ports
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
+from multicast_harness._internal.ingest.draft.site_network.inactive_interfaces import inactive_interfaces
 from multicast_harness._internal.ingest.draft.site_network.meshes import find_direct_cables
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.ingest.draft.site_network.wiring import Card, SwitchLink, Wiring
@@ -35,7 +36,6 @@ from multicast_harness._internal.workflows.needs.cluster_versions import (
     version_assumptions,
 )
 from multicast_harness._internal.workflows.needs.flows import NamedFlow, parse_named_flow
-from multicast_harness._internal.workflows.needs.interfaces import inactive_interfaces
 from multicast_harness._internal.workflows.needs.outside_hosts import (
     OutsideHosts,
     interface_addresses,

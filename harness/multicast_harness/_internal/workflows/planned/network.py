@@ -25,7 +25,7 @@ from multicast_harness._internal.workflows.planned.network_settings import (
     Argv,
     Key,
     Settings,
-    configured_settings,
+    editable_settings,
     inherited_mtu,
     wanted_settings,
 )
@@ -97,7 +97,7 @@ class _NetworkEditor:
         if parsed is None:
             raise NoPatchError(f"the input has no network files of {host}")
         self._parsed = parsed
-        self._settings = configured_settings(parsed.device)
+        self._settings = editable_settings(parsed.device)
 
     def has(self, key: Key, value: str) -> bool:
         """Return whether the files already produce a setting."""
@@ -215,7 +215,7 @@ class _NetworkEditor:
         new_routes = sum(key.name == "route" and value == PRESENT for key, value in expected.items())
         if parsed is None or unknown_lines(parsed) > unknown_lines(self._parsed) + new_routes:
             return False
-        settings, intended = configured_settings(parsed.device), self._settings | expected
+        settings, intended = editable_settings(parsed.device), self._settings | expected
         for key in settings.keys() | intended.keys():
             if settings.get(key, "") != intended.get(key, "") and not _is_shared(key, expected):
                 return False

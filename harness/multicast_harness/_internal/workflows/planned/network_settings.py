@@ -8,8 +8,10 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from multicast_harness._internal.ingest.configs.linux.bonds import bond_mode
+from multicast_harness._internal.site.attachments import FrameTracer
 from multicast_harness._internal.site.devices import STANDARD_MTU, Device, Port
-from multicast_harness._internal.site.hosts import HostInterface
+from multicast_harness._internal.site.host_settings.defaults import KERNEL_DEFAULTS, resolve_bond
+from multicast_harness._internal.site.host_settings.interfaces import bond_options, bridge_options
 from multicast_harness._internal.site.vlan_ranges import vlans
 from multicast_harness._internal.workflows.planned.files import NoPatchError
 
@@ -22,8 +24,8 @@ BRIDGE_OPTIONS = (
     "mcast_vlan_snooping",
     "vlan_filtering",
 )
-_LINK_OPTIONS = ("mtu", "id", "mode", "master", "updelay", "lacp_rate", *BRIDGE_OPTIONS)
-_ROUTER_TYPES = {"disabled": "0", "auto": "1", "permanent": "2"}
+_BOND_OPTIONS = ("mode", "updelay", "lacp_rate")
+_LINK_OPTIONS = ("mtu", "id", "master", *_BOND_OPTIONS, *BRIDGE_OPTIONS)
 PRESENT = "yes"
 """The value of an address, a route or a tagged VLAN that exists."""
 
@@ -48,27 +50,22 @@ Settings = dict[Key, str]
 """Settings in the notation of ``ip link``. An empty value means that a setting is absent."""
 
 
-def configured_settings(device: Device) -> Settings:
-    """Return the settings that the files of a host specify."""
+def editable_settings(device: Device) -> Settings:
+    """Return the current values of the settings that an edit of a host's files can change."""
     found: Settings = {}
     for name, link in device.network.interfaces.items():
-        values = {"mtu": link.mtu, "id": link.vlan, "master": link.master, "parent": link.parent}
-        found |= {Key(name, option): str(value) for option, value in values.items() if value}
+        specified = {"mtu": link.mtu, "id": link.vlan, "master": link.master, "parent": link.parent}
+        found |= {Key(name, option): str(value) for option, value in specified.items() if value}
         found |= {Key(name, "address", address): PRESENT for address in link.addresses or ()}
     for name, bond in device.lags.items():
-        found[Key(name, "mode")] = "802.3ad" if bond.bundling == "lacp" else bond.bundling
-        found[Key(name, "updelay")] = str(bond.settings.get("updelay", 0))
-        found[Key(name, "lacp_rate")] = str(bond.settings.get("lacp_rate", "slow"))
+        # The delay and the rate are edited even if they have no effect yet, which another edit may change.
+        values = {**KERNEL_DEFAULTS["bond"], **resolve_bond(device, bond), **bond_options(device, bond)}
+        found |= {Key(name, option): str(values[option]) for option in _BOND_OPTIONS}
+        if not bond.bundling:
+            found[Key(name, "mode")] = ""  # A line that selects the default mode must remain recognisable.
     for name, bridge in device.bridges.items():
-        switches = {
-            "mcast_snooping": bridge.snooping.is_on,
-            "mcast_querier": bridge.querier.startswith("enabled"),
-            "mcast_query_use_ifaddr": bridge.settings.get("query_use_ifaddr"),
-            "mcast_vlan_snooping": bridge.settings.get("vlan_snooping"),
-            "vlan_filtering": bridge.vlan_aware,
-        }
-        found |= {Key(name, option): "1" if is_on else "0" for option, is_on in switches.items()}
-        found[Key(name, "mcast_router")] = _ROUTER_TYPES.get(str(bridge.settings.get("router")), "1")
+        values = {**KERNEL_DEFAULTS["bridge"], **bridge_options(bridge)}
+        found |= {Key(name, option): str(values[option]) for option in BRIDGE_OPTIONS}
     for name, port in (*device.ports.items(), *device.lags.items()):
         found |= _port_vlans(name, port)
     for route in device.routes:
@@ -85,14 +82,7 @@ def _port_vlans(name: str, port: Port) -> Settings:
 
 def inherited_mtu(device: Device, name: str) -> int:
     """Return the MTU of an interface, which follows its bond or its lower interfaces unless it is set."""
-    network = device.network
-    link = network.interfaces.get(name) or HostInterface(name=name)
-    master = network.interfaces.get(link.master)
-    if master is not None and master.kind == "bond":
-        return master.mtu or STANDARD_MTU
-    if name not in network.interfaces:
-        return STANDARD_MTU
-    return next((layer.mtu for layer in network.main_path(name) if layer.mtu), STANDARD_MTU)
+    return FrameTracer(device).mtu(name) if name in device.network.interfaces else STANDARD_MTU
 
 
 def link_options(commands: Iterable[Argv]) -> Settings:

@@ -10,11 +10,11 @@ from multicast_harness._internal.ingest.draft.site_network.hosts import Exit, Ho
 from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.site.attachments import OVS
 from multicast_harness._internal.site.devices import Port, Value
+from multicast_harness._internal.site.host_settings import options
+from multicast_harness._internal.site.host_settings.defaults import resolve_port, resolve_settings
 from multicast_harness._internal.site.hosts import OVS_INTERNAL
 from multicast_harness._internal.workflows.change_check.line_diff import SettingChange
 from multicast_harness._internal.workflows.rehearsal.host_links import host_table
-from multicast_harness._internal.workflows.rehearsal.ordering import host_options
-from multicast_harness._internal.workflows.rehearsal.ordering.host_options import interface_settings
 
 _SUPPORTED = frozenset({"", "veth", "bond", "bridge", "vlan", OVS_INTERNAL})
 """The kinds of interfaces that a replica builds. A container's veth interface becomes a card."""
@@ -72,7 +72,7 @@ def _why_unsupported(host: Host, name: str) -> str:
     bond = host.device.lags.get(name)
     if bond is not None and not _has_known_mode(bond, is_ovs_bond=interface.is_ovs_bond):
         return "has an unknown bonding mode"
-    fail_mode = interface_settings(host, name).get("fail_mode", "standalone")
+    fail_mode = resolve_settings(host.device, name).get("fail_mode", "standalone")
     if fail_mode != "standalone":
         return "forwards only the traffic that its OpenFlow rules allow"
     vlan_mode = _port_options(host, name).get("vlan_mode", "trunk")
@@ -138,7 +138,7 @@ def _built_interfaces(host: Host) -> set[str]:
 def _port_options(host: Host, name: str) -> Mapping[str, Value]:
     for bridge in host.device.bridges.values():
         if name in bridge.port_options:
-            return bridge.port_options[name]
+            return resolve_port(bridge, name)
     return {}
 
 
@@ -151,7 +151,7 @@ def _ignored_settings(host: Host, name: str) -> dict[tuple[object, ...], Value]:
         return {}
     ignored: dict[tuple[object, ...], Value] = {}
     applied_interface_keys = _applied_interface_keys(host, name)
-    for key, value in interface_settings(host, name).items():
+    for key, value in resolve_settings(host.device, name).items():
         if key not in applied_interface_keys:
             ignored["interface", key] = value
 
@@ -166,24 +166,26 @@ def _ignored_settings(host: Host, name: str) -> dict[tuple[object, ...], Value]:
 
     for vlan, querier in host.device.querier.vlans.items():
         for key, value in querier.settings.items():
-            if key not in host_options.BRIDGE_VLAN:
+            if key not in options.BRIDGE_VLAN:
                 ignored["vlan", vlan, key] = value
     return ignored
 
 
 def _applied_interface_keys(host: Host, name: str) -> set[str]:
     """Return the names of the settings that a replica applies to an interface."""
-    keys = {*_STRUCTURAL, *host_options.FLAGS}
+    keys = {*_STRUCTURAL, *options.FLAGS}
     bridge = host.device.bridges.get(name)
     if bridge is not None:
-        keys.update(host_options.OVS_BRIDGE if bridge.kind == OVS else host_options.BRIDGE)
+        keys.update(options.OVS_BRIDGE if bridge.kind == OVS else options.BRIDGE)
     if name in host.meshed_bridges:
-        keys.update(host_options.RSTP_BRIDGE)
+        keys.update(options.RSTP_BRIDGE)
     if name in host.device.lags:
         if host.tracer.interfaces[name].is_ovs_bond:
-            keys.update(host_options.OVS_BOND)
+            keys.update(options.OVS_BOND)
         else:
-            keys.update(host_options.BOND, ("lacp_rate", "primary"))
+            keys.update(options.BOND, ("lacp_rate", "primary"))
+            if "miimon" in resolve_settings(host.device, name):
+                keys.difference_update(options.ARP_MONITOR)  # A replica runs only one of the monitors.
     return keys
 
 
@@ -195,9 +197,9 @@ def _applied_port_keys(host: Host, name: str) -> set[str]:
     bridge_name = interface.master or name
     bridge = host.device.bridges.get(bridge_name)
     if bridge is not None and bridge.kind == OVS:
-        keys.update(host_options.OVS_PORT)
+        keys.update(options.OVS_PORT)
     else:
-        keys.update(host_options.BRIDGE_PORT)
+        keys.update(options.BRIDGE_PORT)
     if interface.master in host.meshed_bridges:
-        keys.update(host_options.RSTP_PORT)
+        keys.update(options.RSTP_PORT)
     return keys

@@ -10,14 +10,16 @@ from multicast_harness._internal.ingest.draft.bonds import kernel_mode
 from multicast_harness._internal.ingest.draft.site_network.hosts import Exit, Host, PolicyRoute
 from multicast_harness._internal.site.attachments import OVS
 from multicast_harness._internal.site.devices import Bridge, Port, Settings, State
+from multicast_harness._internal.site.host_settings import options
+from multicast_harness._internal.site.host_settings.interfaces import (
+    ActiveInterface,
+    ovs_bridge_columns,
+    ovs_port_columns,
+    port_options,
+)
+from multicast_harness._internal.site.host_settings.options import translate
 from multicast_harness._internal.site.hosts import OVS_INTERNAL
 from multicast_harness._internal.workflows.rehearsal.links import VETH_PEER, LinkTable, ReplicaLink
-from multicast_harness._internal.workflows.rehearsal.ordering import host_options
-from multicast_harness._internal.workflows.rehearsal.ordering.host_options import (
-    interface_settings,
-    ovs_port_columns,
-    translate,
-)
 from multicast_harness._internal.workflows.rehearsal.vswitch_table import VswitchPort, VswitchTable
 
 
@@ -94,8 +96,8 @@ class _TableBuilder:
         """Add a kernel interface. Other kinds of interface, such as a container's veth, become cards."""
         if name in self._links:
             return
-        interface = self._interfaces[name]
-        link = self._plain_link(name)
+        interface = self._host.interface(name)
+        link = ReplicaLink(mtu=interface.mtu, addresses=interface.addresses, flags=interface.flags)
         if interface.kind == "vlan":
             link = self._as_vlan(link, interface.parent, interface.vlan)
         elif interface.kind == OVS_INTERNAL or name in self._ovs_bridges:
@@ -103,20 +105,11 @@ class _TableBuilder:
             self._links[_peer_name(name)] = ReplicaLink(kind=VETH_PEER, mtu=link.mtu)
             link = replace(link, kind="veth", identity=("peer", "name", _peer_name(name)))
         elif name in self._device.bridges:
-            link = self._as_bridge(link, self._device.bridges[name])
+            link = self._as_bridge(link, interface)
         elif name in self._device.lags and self._device.lags[name].members:
-            link = _as_bond(link, self._device.lags[name])
+            identity, changeable = _split_bond_options(interface, self._device.lags[name])
+            link = replace(link, kind="bond", identity=identity, options=changeable)
         self._links[name] = link
-
-    def _plain_link(self, name: str) -> ReplicaLink:
-        """Return the settings that an interface of any kind has."""
-        addresses = [address for address in self._host.addresses if address.interface == name]
-        settings = interface_settings(self._host, name)
-        return ReplicaLink(
-            mtu=self._host.tracer.mtu(name),
-            addresses=tuple(str(address.value) for address in addresses),
-            flags=translate(settings, host_options.FLAGS),
-        )
 
     def _as_vlan(self, link: ReplicaLink, parent: str, vlan: int | None) -> ReplicaLink:
         # The kernel does not let a VLAN interface exceed the MTU of its parent.
@@ -134,6 +127,8 @@ class _TableBuilder:
             if route.gateway:
                 arguments += ("via", str(route.gateway))
             arguments += ("dev", route.interface, "metric", str(route.metric))
+            if route.is_onlink:
+                arguments.append("onlink")
             yield tuple(arguments)
         for policy_route in self._host.recorded.routes:
             if self._is_usable(policy_route):
@@ -157,11 +152,12 @@ class _TableBuilder:
 
     # --- Linux bridges --------------------------------------------------------------------------------------
 
-    def _as_bridge(self, link: ReplicaLink, bridge: Bridge) -> ReplicaLink:
-        options = host_options.bridge_options(bridge)
+    def _as_bridge(self, link: ReplicaLink, interface: ActiveInterface) -> ReplicaLink:
+        bridge = self._device.bridges[interface.name]
+        accepted = dict(interface.options)
         if not bridge.vlan_aware:
-            options.pop("mcast_vlan_snooping", None)  # The kernel rejects it without VLAN filtering.
-        link = replace(link, kind="bridge", identity=("vlan_default_pvid", "0"), options=options)
+            accepted.pop("mcast_vlan_snooping", None)  # The kernel rejects it without VLAN filtering.
+        link = replace(link, kind="bridge", identity=("vlan_default_pvid", "0"), options=accepted)
         return self._with_vlans(link, bridge, bridge.name)
 
     def _attach(self, name: str) -> None:
@@ -172,8 +168,7 @@ class _TableBuilder:
         bridge = self._device.bridges.get(masters[0])
         if bridge is None or bridge.name not in self._links:
             return
-        options = translate(bridge.port_options.get(name, {}), host_options.BRIDGE_PORT)
-        port = replace(self._links[name], master=bridge.name, port_options=options)
+        port = replace(self._links[name], master=bridge.name, port_options=port_options(bridge, name))
         port = self._with_vlans(port, bridge, name)
         self._links[name] = replace(port, groups=self._static_groups(bridge, name, port.vlans))
         self._add_vlan_options(bridge.name, port.vlans)
@@ -217,7 +212,7 @@ class _TableBuilder:
             # A VLAN does not inherit these two settings from its bridge.
             if in_vlan.state in {State.ENABLED, State.DISABLED}:
                 settings[key] = in_vlan.state is State.ENABLED
-        return translate(settings, host_options.BRIDGE_VLAN)
+        return translate(settings, options.BRIDGE_VLAN)
 
     # --- Open vSwitch ---------------------------------------------------------------------------------------
 
@@ -230,10 +225,9 @@ class _TableBuilder:
         return VswitchTable(bridges=bridges, ports=ports)
 
     def _bridge_columns(self, bridge: Bridge) -> dict[str, str]:
-        settings = {**bridge.settings, "snooping": bool(bridge.snooping.is_on)}
-        columns = translate(settings, host_options.OVS_BRIDGE)
+        columns = ovs_bridge_columns(bridge)
         if bridge.name in self._host.meshed_bridges:
-            columns |= translate(settings, host_options.RSTP_BRIDGE)
+            columns |= translate(bridge.settings, options.RSTP_BRIDGE)
         return columns
 
     def _vswitch_ports(self, bridge: Bridge) -> dict[str, VswitchPort]:
@@ -250,7 +244,7 @@ class _TableBuilder:
         return ports
 
     def _vswitch_port(self, bridge: Bridge, name: str) -> VswitchPort:
-        columns = ovs_port_columns(self._host, bridge, name)
+        columns = ovs_port_columns(self._device, bridge, name)
         is_internal_port = _peer_name(name) in self._links
         interfaces: tuple[str, ...]
         if is_internal_port:
@@ -259,7 +253,7 @@ class _TableBuilder:
         else:
             interfaces = self._ovs_bonds.get(name, (name,))
             if bridge.name in self._host.meshed_bridges:
-                columns |= translate(bridge.port_options.get(name, {}), host_options.RSTP_PORT)
+                columns |= translate(bridge.port_options.get(name, {}), options.RSTP_PORT)
         return VswitchPort(bridge=_bridge_name(bridge.name), interfaces=interfaces, columns=columns)
 
 
@@ -273,17 +267,12 @@ def _bridge_name(name: str) -> str:
     return f"ovsbr-{zlib.crc32(name.encode()):08x}"
 
 
-def _as_bond(link: ReplicaLink, bond: Port) -> ReplicaLink:
+def _split_bond_options(interface: ActiveInterface, bond: Port) -> tuple[tuple[str, ...], dict[str, str]]:
+    """Return the arguments with which a bond is created, and the options that can change while it is up."""
+    changeable = dict(interface.options)
+    mode = changeable.pop("mode")
     # The members of a broadcast bond can lead to different hosts, so no other mode can stand for it.
-    mode = "broadcast" if bond.bundling == "broadcast" else kernel_mode(bond)
-    identity = ["mode", mode]
-    options = translate(bond.settings, host_options.BOND)
-    if mode == "802.3ad":
-        lacp_rate = "fast" if bond.settings.get("lacp_rate") == "fast" else "slow"
-        identity += ("lacp_rate", lacp_rate)
-        options.pop("miimon", None)  # The kernel monitors the members of such a bond by default.
-    else:
-        options.setdefault("miimon", "0")
-    if mode == "active-backup" and bond.settings.get("primary") in bond.members:
-        options["primary"] = str(bond.settings["primary"])
-    return replace(link, kind="bond", identity=tuple(identity), options=options)
+    identity = ["mode", mode if mode == "broadcast" else kernel_mode(bond)]
+    if "lacp_rate" in changeable:
+        identity += ("lacp_rate", changeable.pop("lacp_rate"))
+    return tuple(identity), changeable

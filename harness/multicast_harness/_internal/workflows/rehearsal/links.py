@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
+from multicast_harness._internal.site.host_settings.defaults import KERNEL_DEFAULTS
+from multicast_harness._internal.site.host_settings.options import BOND_DELAYS
 from multicast_harness._internal.site.hosts import BRIDGE_PORT
 from multicast_harness._internal.site.linux_commands import LinuxCommand, command
-from multicast_harness._internal.workflows.rehearsal.ordering.host_options import BOND_DELAYS, DEFAULTS
 from multicast_harness._internal.workflows.rehearsal.vswitch_table import (
     VswitchTable,
     vswitch_additions,
@@ -236,7 +237,7 @@ class _Reconciler:
         if not link.master:
             return
         current = self._old.links[name] if self._keeps_master(name) else ReplicaLink()
-        options = _changes(current.port_options, link.port_options, DEFAULTS[BRIDGE_PORT])
+        options = _changes(current.port_options, link.port_options, KERNEL_DEFAULTS[BRIDGE_PORT])
         if options:
             yield command("ip", "link", "set", name, "type", BRIDGE_PORT, *_words(options))
         for group, vlan in link.groups:
@@ -255,7 +256,7 @@ class _Reconciler:
             yield command("ip", "link", "set", name, "type", "bridge", _QUERIER, 1)
         for vlan, new_options in link.vlan_options.items():
             old_options = current.vlan_options.get(vlan, {})
-            options = _changes(old_options, new_options, DEFAULTS["bridge"])
+            options = _changes(old_options, new_options, KERNEL_DEFAULTS["bridge"])
             if options:
                 yield command("bridge", "vlan", "global", "set", "vid", vlan, "dev", name, *_words(options))
 
@@ -275,10 +276,10 @@ def _links_to_delete(old: LinkTable, new: LinkTable) -> list[str]:
 
 def _options_to_set(current: ReplicaLink, target: ReplicaLink) -> dict[str, str]:
     """Return the changed options of a bond or a bridge, except those that cannot be set at this point."""
-    options = _changes(current.options, target.options, DEFAULTS.get(target.kind, {}))
+    options = _changes(current.options, target.options, KERNEL_DEFAULTS.get(target.kind, {}))
     if options.get(_QUERIER) == "1":
         del options[_QUERIER]  # The querier starts in a later stage, when the bridge has its addresses.
-    if target.options.get("miimon") == "0":  # The kernel then rejects the delays.
+    if target.options.get("miimon") in {None, "0"}:  # The kernel then rejects the delays.
         for delay in BOND_DELAYS:
             options.pop(delay, None)
     return options

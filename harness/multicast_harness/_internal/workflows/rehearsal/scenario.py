@@ -308,7 +308,7 @@ class RehearsalScenario:
 
     def _desired(self, name: str, state: SiteState) -> _Applied:
         """Return the state that a host must reach."""
-        config = state.files.get(name)
+        config = state.resolved_file(name) if name in state.files else None
         if name not in state.hosts:
             return _Applied(config=config)
         table = host_table(state.hosts[name], self._network.vlans)

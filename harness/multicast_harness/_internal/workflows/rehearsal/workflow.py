@@ -296,11 +296,6 @@ def _doubts(trial: ProcedureTrial) -> Iterator[str]:
         yield clause
 
 
-def _is_resolved_names(entry: Assumption) -> bool:
-    """Return whether the change check reports /etc/hosts as unused, although the needs use it."""
-    return entry.code is AssumptionCode.FILE_NOT_READ and entry.file.endswith("/etc/hosts")
-
-
 def _assumptions(request: RehearsalRequest, trial: ProcedureTrial, why_derived: str) -> Iterator[Assumption]:
     """Yield the assumptions of the input, of the replica, of its run and of the change check."""
     for loss in request.end_state.accepted_losses:
@@ -317,7 +312,7 @@ def _assumptions(request: RehearsalRequest, trial: ProcedureTrial, why_derived: 
     # The rehearsal has already stated its own assumptions about fencing.
     superseded = {AssumptionCode.FENCING_POLICY, AssumptionCode.FENCING_TIMERS}
     for entry in (*trial.assumptions, *request.end_state.result.assumptions):
-        if entry.code not in superseded and not _is_resolved_names(entry):
+        if entry.code not in superseded:
             yield entry
 
 

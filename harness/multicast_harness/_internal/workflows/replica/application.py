@@ -20,6 +20,7 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.scenario.cluster_config.read import read
 from multicast_harness._internal.scenario.fields import NAME
 from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Transport
+from multicast_harness._internal.site.host_files import HOSTS_FILE, parse_hosts
 from multicast_harness._internal.workflows.replica.interface_stacks import owners_of, stack_of
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostState
 
@@ -293,8 +294,8 @@ def _resolve(name: str, hosts: Sequence[HostState]) -> Address | None:
     votes: Counter[Address] = Counter()
     assigned: set[Address] = set()
     for host in hosts:
-        hosts_file = host.documents.get("/etc/hosts", "")
-        votes.update(_look_up(name, hosts_file))
+        entries = parse_hosts(host.documents.get(HOSTS_FILE, "").splitlines())
+        votes.update(entry.address for entry in entries if entry.name == name.lower())
         assigned |= _addresses(host)
 
     def preference(address: Address) -> tuple[int, bool]:
@@ -302,17 +303,6 @@ def _resolve(name: str, hosts: Sequence[HostState]) -> Address | None:
 
     usable = [address for address in votes if not address.is_loopback]
     return max(usable, key=preference, default=None)
-
-
-def _look_up(name: str, hosts_file: str) -> list[Address]:
-    """Return the valid addresses that a hosts file lists for a name."""
-    addresses = []
-    for line in hosts_file.splitlines():
-        words = line.partition("#")[0].split()
-        if name in words[1:]:
-            with suppress(ValueError):
-                addresses.append(ip_address(words[0]))
-    return addresses
 
 
 def _addresses(host: HostState) -> set[Address]:

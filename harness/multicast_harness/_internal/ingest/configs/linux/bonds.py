@@ -7,6 +7,7 @@ from ipaddress import IPv4Address
 
 from multicast_harness._internal.ingest.configs.linux.bridge_settings import parse_unsigned
 from multicast_harness._internal.site.devices import Settings, Value
+from multicast_harness._internal.site.host_settings.defaults import is_default
 
 _MODES = (
     "balance-rr",
@@ -21,8 +22,7 @@ _RATES = {"0": "slow", "1": "fast"}
 HASH_POLICIES = ("layer2", "layer3+4", "layer2+3", "encap2+3", "encap3+4", "vlan+srcmac")
 _TIME = re.compile(r"(?P<number>\d{1,6}(?:\.\d+)?) ?(?P<unit>m?s|m?sec|)")
 _TIMES = frozenset({"miimon", "updelay", "downdelay", "arp_interval", "peer_notif_delay"})
-_NUMBERS = {"min_links": 0, "resend_igmp": 1, "num_grat_arp": 1, "arp_missed_max": 2, "lp_interval": 1}
-"""The numeric options, with their defaults."""
+_NUMBERS = frozenset({"min_links", "resend_igmp", "num_grat_arp", "arp_missed_max", "lp_interval"})
 _CHOICES = {
     "primary_reselect": ("always", "better", "failure"),
     "arp_validate": ("none", "active", "backup", "all", "filter", "filter_active", "filter_backup"),
@@ -30,7 +30,7 @@ _CHOICES = {
     "fail_over_mac": ("none", "active", "follow"),
     "ad_select": ("stable", "bandwidth", "count"),
 }
-"""The values of the enumerated options in the order of their numbers. The first value is the default."""
+"""The values of the enumerated options in the order of their numbers."""
 _SYNONYMS = {"num_unsol_na": "num_grat_arp", "peer_notify_delay": "peer_notif_delay"}
 FAILOVER_OPTIONS = frozenset({*_TIMES, *_NUMBERS, *_CHOICES, "arp_ip_target"})
 """The options that take effect when a member link fails or recovers."""
@@ -80,21 +80,21 @@ def parse_bond_setting(settings: Settings, name: str, value: str) -> bool:
 def _parse_failover_option(settings: Settings, name: str, text: str) -> bool:
     """Store an option unless it has its default value. Return False if the name or value is invalid."""
     value: Value
-    default: Value | None
     number, choices = parse_unsigned(text), _CHOICES.get(name, ())
     if name in _TIMES and (time := _TIME.fullmatch(text)):
         value = round(float(time["number"]) * (1000 if time["unit"] in {"s", "sec"} else 1))
-        default = None if name == "miimon" else 0  # The default of miimon depends on the mode and the tool.
     elif name in _NUMBERS and number is not None:
-        value, default = number, _NUMBERS[name]
+        value = number
     elif text in choices:
-        value, default = text, choices[0]
+        value = text
     elif number is not None and number < len(choices):
-        value, default = choices[number], choices[0]
+        value = choices[number]
     else:
         return False
     settings[name] = value
-    if value == default:
+    if name != "miimon" and is_default(
+        name, value
+    ):  # The default of miimon depends on the mode and the tool.
         del settings[name]
     return True
 

@@ -63,11 +63,15 @@ class CompiledRule:
 
 
 class Setting(NamedTuple):
-    """A setting that is not compiled. If ``only_restricts`` is true, removing it cannot drop a packet."""
+    """A setting that is not compiled. If ``only_restricts`` is true, removing it cannot drop a packet.
+
+    If ``is_standard`` is true, the setting has a default value that suits every cluster.
+    """
 
     value: str
     origins: tuple[SourceLine, ...]
     only_restricts: bool = False
+    is_standard: bool = False
 
 
 ESTABLISHED = Match("-m conntrack --ctstate RELATED,ESTABLISHED")

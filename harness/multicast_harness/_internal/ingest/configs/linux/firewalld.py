@@ -8,7 +8,7 @@ rich rules by priority, denies before it allows, and ends with its target. Forwa
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from ipaddress import ip_network
 from itertools import product
@@ -66,19 +66,24 @@ class _UnknownError(Exception):
     """Raised for an element whose effect is unknown. The message is the reason."""
 
 
-def compile_firewalld(files: Sequence[ConfigFile], zones: Mapping[str, str] | None) -> CompiledFirewall:
+def compile_firewalld(
+    files: Sequence[ConfigFile], zones: Mapping[str, str] | None, omitted: Collection[str] = ()
+) -> CompiledFirewall:
     """Compile the files of one host.
 
     ``zones`` maps interfaces to the zones in their connection profiles, and is None if these are unknown.
+    The interfaces in ``omitted`` select no zone.
     """
-    return _Compiler(files, zones).compile()
+    return _Compiler(files, zones, omitted).compile()
 
 
 class _Compiler:
     _version: int
 
-    def __init__(self, files: Sequence[ConfigFile], zones: Mapping[str, str] | None) -> None:
-        self._files, self._assigned = files, zones
+    def __init__(
+        self, files: Sequence[ConfigFile], zones: Mapping[str, str] | None, omitted: Collection[str]
+    ) -> None:
+        self._files, self._assigned, self._omitted = files, zones, omitted
         self._result = CompiledFirewall()
         self._roots: dict[str, Element] = {}
         self._invalid: list[SourceLine] = []
@@ -185,6 +190,8 @@ class _Compiler:
                 interfaces.setdefault(element.get("name"), (_name(zone), (element.source,)))
         interfaces |= {name: (zone, ()) for name, zone in (self._assigned or {}).items()}
         for name, (zone_name, origins) in sorted(interfaces.items()):
+            if name in self._omitted:
+                continue
             if _INTERFACE.fullmatch(name):
                 yield zone_name, Match(), name, origins
             else:

@@ -88,11 +88,14 @@ def read(host: Host, lines: Sequence[Line]) -> None:
 
 
 def _add_gateways(host: Host, gateways: Sequence[tuple[Line, str, Stanza]]) -> None:
-    """Store the default routes. The metric of a stanza may follow its gateway."""
+    """Store the default routes, which both ifupdown and ifupdown2 add with ``onlink``.
+
+    The metric of a stanza may follow its gateway.
+    """
     for line, value, stanza in gateways:
         with host.parsing(line):
             for gateway in value.split()[:1]:
-                add_route(host, DEFAULT, gateway, stanza.link.name, metric=stanza.metric)
+                add_route(host, DEFAULT, gateway, stanza.link.name, metric=stanza.metric, is_onlink=True)
 
 
 def _option(host: Host, stanza: Stanza, line: Line, key: str, value: str) -> None:

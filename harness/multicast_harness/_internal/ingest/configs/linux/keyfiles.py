@@ -242,7 +242,7 @@ def _bridge(host: Host, link: Link, key: str, value: str) -> LineStatus:
 
 
 def _add_routes(host: Host, link: Link, section: Section, key: str, value: str) -> None:
-    """Store the gateway or the routes of a setting."""
+    """Store the gateway or the routes of a setting. NetworkManager adds a route to each gateway itself."""
     metric = network_manager_metric(link, section.last("route-metric"))
     table = section.last("route-table")
     if key == "gateway" or _ADDRESS.match(key):
@@ -250,7 +250,7 @@ def _add_routes(host: Host, link: Link, section: Section, key: str, value: str) 
         gateway = value if key == "gateway" else first.partition(",")[2]
         is_overridden = key != "gateway" and section.last("gateway")
         if gateway and not is_overridden and not parse_boolean(section.last("never-default")):
-            add_route(host, DEFAULT, gateway, link.name, metric=metric, table=table)
+            add_route(host, DEFAULT, gateway, link.name, metric=metric, table=table, is_onlink=True)
     elif _ROUTE.fullmatch(key):
         for item in value.split(";"):
             options = dict(_ROUTE_OPTION.findall(f"{item} {section.last(f'{key}_options')}"))
@@ -265,6 +265,7 @@ def _add_routes(host: Host, link: Link, section: Section, key: str, value: str) 
                 metric=own_metric or metric,
                 table=options.get("table", table),
                 kind=options.get("type", ""),
+                is_onlink=True,
             )
 
 

@@ -274,7 +274,10 @@ def _add_route(host: Host, name: str, section: Section, entry: Entry) -> None:
     elif section.name == "Route" and entry is section.entries[0]:
         destination, gateway = section.last("Destination") or DEFAULT, section.last("Gateway")
         metric, table, kind = map(section.last, ("Metric", "Table", "Type"))
-        add_route(host, destination, gateway, name, metric=metric, table=table, kind=kind)
+        is_onlink = bool(parse_boolean(section.last("GatewayOnLink") or section.last("GatewayOnlink")))
+        add_route(
+            host, destination, gateway, name, metric=metric, table=table, kind=kind, is_onlink=is_onlink
+        )
 
 
 def _of_network(host: Host, names: Sequence[str], section: Section, entry: Entry) -> LineStatus:

@@ -116,7 +116,9 @@ def _device_line(host: Host, link: Link, key: str, value: str) -> bool:
         case "IP4.ADDRESS" | "IP6.ADDRESS":
             _add(host, link, value)
         case "IP4.GATEWAY" | "IP6.GATEWAY":
-            add_route(host, DEFAULT, value, link.name, metric=network_manager_metric(link, ""))
+            add_route(
+                host, DEFAULT, value, link.name, metric=network_manager_metric(link, ""), is_onlink=True
+            )
             return False
         case "IP4.ROUTE" | "IP6.ROUTE":
             options = dict(re.findall(r"(\w+) ?= ?([^\s,]+)", value))
@@ -124,7 +126,7 @@ def _device_line(host: Host, link: Link, key: str, value: str) -> bool:
                 options.get(key, "") for key in ("dst", "nh", "mt", "table")
             )
             if gateway not in {"0.0.0.0", "::"}:  # noqa: S104  the route to an attached subnet
-                add_route(host, destination, gateway, link.name, metric=metric, table=table)
+                add_route(host, destination, gateway, link.name, metric=metric, table=table, is_onlink=True)
             return False
         case _:
             return False

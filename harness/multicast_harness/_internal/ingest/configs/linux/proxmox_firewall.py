@@ -48,7 +48,16 @@ _ICMP_ERRORS = {4: (str(ICMP), ("3/4", "11")), 6: (str(ICMPV6), ("1", "2", "3"))
 """The protocol and the types of the error messages that pass even if the policy is to drop."""
 _COMPILED_OR_HARMLESS = re.compile(r"enable|dhcp|policy_\w+|nosmurfs|log_\w+|\w+_log_level")
 _DEFAULTS = {
-    Scope.HOST: {"ebtables": "1", "nftables": "0", "nf_conntrack_allow_invalid": "0"},
+    Scope.HOST: {
+        "ebtables": "1",
+        "nftables": "0",
+        "nf_conntrack_allow_invalid": "0",
+        "nf_conntrack_max": "262144",
+        "nf_conntrack_tcp_timeout_established": "432000",
+        "nf_conntrack_tcp_timeout_syn_recv": "60",
+        "protection_synflood_rate": "200",
+        "protection_synflood_burst": "1000",
+    },
     Scope.GUEST: {"ebtables": "1", "macfilter": "1", "radv": "0"},
     Scope.VNET: {},
 }
@@ -105,7 +114,11 @@ def uncompiled_settings(cluster: FirewallFile | None, own: FirewallFile) -> dict
     for name, value in (_DEFAULTS[own.scope] | {name: value for name, (value, _) in options.items()}).items():
         if not _COMPILED_OR_HARMLESS.fullmatch(name) and value != _PERMISSIVE_VALUES.get(name):
             origins: tuple[SourceLine, ...] = (options[name][1],) if name in options else ()
-            settings[name] = Setting(value, origins, only_restricts=name in _PERMISSIVE_VALUES)
+            # The defaults of a guest filter its frames, whereas ebtables has no rules for the node itself.
+            is_standard = own.scope is Scope.HOST and value == _DEFAULTS[own.scope].get(name)
+            settings[name] = Setting(
+                value, origins, only_restricts=name in _PERMISSIVE_VALUES, is_standard=is_standard
+            )
     for name in filter(lambda name: name.startswith("ipfilter-"), own.ipsets):
         matches = [
             match for version in (4, 6) for match in _Compiler(cluster, own, version).members(name, "s", own)

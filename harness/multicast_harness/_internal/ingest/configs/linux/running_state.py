@@ -303,6 +303,7 @@ class _Builder:
             metric=str(entry.metric),
             table=entry.table,
             kind=entry.kind,
+            is_onlink=True,  # The kernel has accepted the route.
         )
 
     def _add_groups_and_queues(self) -> None:

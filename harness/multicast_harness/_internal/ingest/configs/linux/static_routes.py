@@ -29,6 +29,7 @@ def add_route(
     metric: str = "",
     table: str = "",
     kind: str = "",
+    is_onlink: bool = False,
 ) -> None:
     """Store the route of the current line, unless it is invalid, not unicast or in another table."""
     if table not in _MAIN_TABLE or kind not in {"", "unicast"}:
@@ -42,6 +43,7 @@ def add_route(
             gateway=None if next_hop is None or next_hop.is_unspecified else next_hop,
             interface=interface,
             metric=parse_unsigned(metric) or 0,
+            is_onlink=is_onlink,
             line=host.decision.line.number,
         )
         if not route.destination.is_multicast:
@@ -60,6 +62,7 @@ def add_command_route(host: Host, destination: str, options: Sequence[str]) -> N
         metric=values.get("metric") or values.get("preference", ""),
         table=values.get("table") or values.get("vrf", ""),
         kind="reject" if "reject" in words else "",
+        is_onlink="onlink" in words,
     )
 
 

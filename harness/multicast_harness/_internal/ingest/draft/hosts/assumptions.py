@@ -34,6 +34,7 @@ from multicast_harness._internal.site.devices import (
     Port,
     State,
 )
+from multicast_harness._internal.site.host_settings.defaults import bond_mode, resolve_bond
 
 _CONTROL = AssumptionTopic.MULTICAST_CONTROL
 _ADDRESS = r"addr(?:ess(?:es)?)?\d*\b|netmask|prefix|\d\.\d+/\d"
@@ -289,7 +290,7 @@ def _bond(path: HostPath, node: DraftNode) -> Iterator[Assumption]:
         reason = f"only {len(drafted.ends)} members of {lag.name} are modelled"
         yield path.assume(AssumptionCode.HOST_BOND, reason, lag.name, _MEMBERS)
     elif lag.bundling not in {drafted.mode, "lacp"}:
-        reason = f"the {lag.bundling or 'balance-rr'} mode of {lag.name} is modelled as {drafted.mode}"
+        reason = f"the {bond_mode(lag)} mode of {lag.name} is modelled as {drafted.mode}"
         simplified = path.assume(AssumptionCode.HOST_BOND, reason, lag.name, "mode|lacp|runner")
         yield simplified.with_parameters(failover=node.name)
     elif drafted.mode in {"active-backup", "balance-xor"} and not _has_link_monitor(path, lag):
@@ -298,13 +299,10 @@ def _bond(path: HostPath, node: DraftNode) -> Iterator[Assumption]:
 
 
 def _has_link_monitor(path: HostPath, lag: Port) -> bool:
-    """Return whether link monitoring is enabled on a bond.
-
-    The kernel's default for miimon is 0 (disabled). NetworkManager and Open vSwitch monitor links by default.
-    """
+    """Return whether a bond monitors its links, or its files disable that explicitly."""
     is_ovs = any(bridge.kind == OVS and lag.name in bridge.ports for bridge in path.bridges)
-    is_configured = "miimon" in lag.settings or "arp_interval" in lag.settings
-    return is_configured or is_ovs or path.way.host.platform.name in {"networkmanager", "nmcli"}
+    settings = lag.settings | resolve_bond(path.device, lag)
+    return is_ovs or "miimon" in settings or "arp_interval" in settings
 
 
 def _tunnels(path: HostPath) -> Iterator[Assumption]:

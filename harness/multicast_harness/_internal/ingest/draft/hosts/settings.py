@@ -22,6 +22,7 @@ from multicast_harness._internal.ingest.draft.hosts.vlan_bridges import (
     snoops_per_vlan,
 )
 from multicast_harness._internal.ingest.draft.model import DraftNode
+from multicast_harness._internal.site.attachments import OVS
 from multicast_harness._internal.site.devices import (
     Bridge,
     Port,
@@ -31,35 +32,16 @@ from multicast_harness._internal.site.devices import (
     Value,
     VlanInterface,
 )
+from multicast_harness._internal.site.host_settings.defaults import USUAL_MIIMON_MS, is_default
 
-_DEFAULTS: Mapping[str, Collection[Value]] = {
-    "multicast": (True,),
-    "allmulticast": (False,),
-    "router": ("auto",),
-    "igmp_version": (2,),
-    "mld_version": (1,),
-    "vlan_snooping": (False,),
-    "query_use_ifaddr": (False,),
-    "last_member_count": (2,),
-    "last_member_interval": (1,),
-    "max_response": (10,),
-    "other_querier_interval": (255,),
+_LIKE_THE_MODEL: Mapping[str, Collection[Value]] = {
     "hash_max": range(512, 1 << 32),
-    "fast_leave": (False,),
-    "flood_unknown": (True,),
-    "multicast_to_unicast": (False,),
-    "max_groups": (0,),
-    "flood_all": (False,),
-    "flood_reports": (False,),
-    "fail_mode": ("standalone",),
-    "lacp_rate": ("slow",),
-    "xmit_hash_policy": ("layer2",),
-    "miimon": (100,),
-    "min_links": (0, 1),
+    "miimon": (USUAL_MIIMON_MS,),
+    "min_links": (1,),
     "num_grat_arp": range(1, 256),  # The first notification is sent at once, and others only repeat it.
     "peer_notif_delay": range(1 << 32),
 }
-"""The default values of Linux and Open vSwitch settings. A host with these values behaves like the model."""
+"""The values other than the defaults with which a host behaves like the model."""
 _CHECKED_ELSEWHERE = frozenset({"mtu", "vlans", "pvid", "vlan_mode", "other_addresses", DOWN, PEER_PORT})
 """The host settings that this module skips because ``host_assumptions`` checks them.
 
@@ -215,10 +197,12 @@ def _without(settings: Settings, key: str) -> Settings:
 def _report(
     path: HostPath, interface: str, settings: Settings, skipped: Collection[str], node: str = ""
 ) -> Iterator[Assumption]:
+    bridge = path.device.bridges.get(interface)
+    is_ovs = bridge is not None and bridge.kind == OVS
     for key, value in settings.items():
-        defaults = _DEFAULTS.get(key, ())
-        is_default = value in defaults if isinstance(value, int) or not isinstance(defaults, range) else False
-        if not (is_default or key in skipped or key in _CHECKED_ELSEWHERE):
+        is_like_the_model = isinstance(value, int) and value in _LIKE_THE_MODEL.get(key, ())
+        is_consumed = key in skipped or key in _CHECKED_ELSEWHERE
+        if not (is_like_the_model or is_consumed or is_default(key, value, is_ovs=is_ovs)):
             yield _not_modelled(path, interface, key, node)
 
 

@@ -15,7 +15,9 @@ from multicast_harness._internal.ingest.draft.bonds import kernel_mode
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.attachments import OVS, Attachment, FrameTracer, Tags
 from multicast_harness._internal.site.devices import Device, Port
-from multicast_harness._internal.site.host_files import HostFile
+from multicast_harness._internal.site.host_files import HOSTS_FILE, HostFile, effective_entries
+from multicast_harness._internal.site.host_settings.defaults import USUAL_MIIMON_MS
+from multicast_harness._internal.site.host_settings.interfaces import ActiveInterface, resolve_interface
 from multicast_harness._internal.site.hosts import HostInterface, HostNetwork, HostRoute
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 
@@ -118,6 +120,13 @@ class Host:
         return FrameTracer(self.device, self.down)
 
     @cached_property
+    def names(self) -> dict[str, str]:
+        """The IPv4 address of each lower-case name in the host's own /etc/hosts."""
+        text = next((file.text for file in self.files if file.path == HOSTS_FILE), "")
+        entries = effective_entries(text.split("\n")).values()
+        return {entry.name: str(entry.address) for entry in entries if entry.address.version == 4}
+
+    @cached_property
     def addresses(self) -> tuple[OwnAddress, ...]:
         """The addresses that the host can use."""
         found = []
@@ -134,6 +143,14 @@ class Host:
         """Whether an interface has a dynamic or masked address."""
         texts = (text for found in self.tracer.interfaces.values() for text in found.addresses or ())
         return any(text.startswith(("dhcp", "masked", "unknown")) for text in texts)
+
+    def interface(self, name: str) -> ActiveInterface:
+        """Return the state in which the configuration leaves an interface."""
+        return replace(
+            resolve_interface(self.tracer, name),
+            addresses=tuple(str(address.value) for address in self.addresses if address.interface == name),
+            routes=tuple(route for route in self.routes if route.interface == name),
+        )
 
     def find(self, address: Address) -> OwnAddress | None:
         """Return the interface and the prefix length of an address, or None if the host lacks the address."""
@@ -183,18 +200,35 @@ class Host:
 
     @cached_property
     def routes(self) -> tuple[HostRoute, ...]:
-        """The static routes that the kernel accepts, each with the interface that it uses."""
-        usable = []
-        for route in self.device.routes:
-            for own in self.addresses:
-                is_near = (
-                    route.gateway is None or route.gateway.is_link_local or route.gateway in own.value.network
-                )
-                is_own = route.interface == own.interface or (not route.interface and route.gateway)
-                if is_near and is_own and own.value.version == route.destination.version:
-                    usable.append(replace(route, interface=own.interface))
-                    break
-        return tuple(usable)
+        """The static routes that the kernel accepts, each with the interface that it uses.
+
+        ``is_onlink`` is true only for the routes whose gateway is outside the subnets of that interface.
+        """
+        usable = [self._usable_route(route) for route in self.device.routes]
+        return tuple(route for route in usable if route is not None)
+
+    def _usable_route(self, route: HostRoute) -> HostRoute | None:
+        """Return a configured route with its interface, or None if the kernel rejects the route."""
+        gateway = route.gateway
+        addresses = [own for own in self.addresses if own.value.version == route.destination.version]
+        for own in addresses:
+            is_near = gateway is None or gateway.is_link_local or gateway in own.value.network
+            is_own = route.interface == own.interface or (not route.interface and gateway)
+            if is_near and is_own:
+                return replace(route, interface=own.interface, is_onlink=False)
+        if gateway is None:
+            return None
+
+        # A route without a gateway also puts its destination on the link.
+        interfaces = [route.interface] if route.is_onlink else []
+        for other in self.device.routes:
+            leads_to_gateway = other.gateway is None and gateway in other.destination
+            if leads_to_gateway and route.interface in {"", other.interface}:
+                interfaces.append(other.interface)
+        for own in addresses:
+            if own.interface in interfaces:
+                return replace(route, interface=own.interface, is_onlink=True)
+        return None
 
     def next_hop(self, destination: Address) -> NextHop | None:
         """Look up the route to an address. Return None if the host has no such route."""
@@ -271,7 +305,10 @@ def create_stand_in(
         if is_bond:
             mode = {Bundling.LACP: "lacp", Bundling.STATIC: "static"}.get(uplink.bundling, "active-backup")
             device.lags[uplink.name] = Port(
-                name=uplink.name, members=list(uplink.cards), bundling=mode, settings={"miimon": 100}
+                name=uplink.name,
+                members=list(uplink.cards),
+                bundling=mode,
+                settings={"miimon": USUAL_MIIMON_MS},
             )
             interfaces += (
                 HostInterface(name=card, flags=("UP",), master=uplink.name) for card in uplink.cards

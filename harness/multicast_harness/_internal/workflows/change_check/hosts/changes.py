@@ -40,6 +40,7 @@ from multicast_harness._internal.workflows.change_check.hosts.firewalld import (
     firewalld_findings,
     is_compared_zone,
 )
+from multicast_harness._internal.workflows.change_check.hosts.name_resolution import name_findings
 from multicast_harness._internal.workflows.change_check.hosts.proxmox_firewall import (
     proxmox_firewall_findings,
 )
@@ -84,6 +85,7 @@ def host_findings(
     yield from proxmox_firewall_findings(old_site, new_site)
     yield from firewalld_findings(old_site, new_site, inventory.node_addresses if old_site.cluster else None)
     yield from sdn_findings(old_site, new_site)
+    yield from name_findings(old_site, new_site)
 
     file_of = _files_by_configuration((*old_site.files, *new_site.files))
     firewall_words = _firewall_words(new_site)

@@ -16,7 +16,13 @@ from multicast_harness._internal.scenario.cluster_config.corosync_rejections imp
 from multicast_harness._internal.scenario.cluster_config.sections import parse
 from multicast_harness._internal.secrets import redact, redact_lines
 from multicast_harness._internal.site.cluster import ClusterConfig, Program, Transport
-from multicast_harness._internal.site.corosync_keys import CMAN_ROOT, HEADER, ChangeEffect
+from multicast_harness._internal.site.corosync_keys import (
+    CMAN_ROOT,
+    HEADER,
+    ChangeEffect,
+    is_default,
+    split_key,
+)
 from multicast_harness._internal.workflows.change_check.cluster_check import ClusterComparison, change_effect
 from multicast_harness._internal.workflows.change_check.line_diff import SettingChange, Unverified
 
@@ -80,7 +86,7 @@ def unverified_cluster_lines(
             yield finding
 
     # Each stage removes the lines that it covers.
-    remaining = changes
+    remaining = _without_defaults(changes, old.device.cluster, new.device.cluster)
     if cluster is not None:
         findings, remaining = _evaluate_simulated_lines(old, new, remaining, cluster)
         yield from findings
@@ -89,11 +95,34 @@ def unverified_cluster_lines(
             yield change.unverified(_RESTART_TOGETHER).out_of_scope()
         remaining = [change for change in remaining if not _is_workload_change(change)]
 
-    # Once a stage has covered a line, a difference between the parsed settings is explained.
-    old_config = old.device.cluster
     has_covered_lines = len(remaining) < len(changes)
-    new_config = old_config if has_covered_lines else new.device.cluster
-    yield from _unverified_remainder(remaining, old_config, new_config, new, is_simulated=cluster is not None)
+    old_config, new_config = old.device.cluster, new.device.cluster
+    # Without a simulation of corosync, a longer token timeout is still known to be safe.
+    if cluster is None and old_config and new_config and _raises_token(old_config, new_config, new):
+        remaining = [change for change in remaining if clause_key(change.setting.clause) not in _TOKEN_KEYS]
+        new_config = _with_token_of(old_config, new_config)
+    # Once a stage has covered a line, a difference between the parsed settings is explained.
+    yield from _unverified_remainder(
+        remaining, old_config, old_config if has_covered_lines else new_config, new
+    )
+
+
+def _without_defaults(
+    changes: Sequence[SettingChange], old: ClusterConfig | None, new: ClusterConfig | None
+) -> list[SettingChange]:
+    """Remove the changes that only spell out a default of corosync.conf, or that stop doing so."""
+    if old is None or new is None or Program.CMAN in {old.program, new.program}:
+        return list(changes)
+    # A line overrides an earlier line with the same key, so such a key may have another value without it.
+    settings = (*old.settings, *new.settings)
+    overridden = {split_key(key) for key, value in settings if not is_default(*split_key(key), value)}
+    remaining = []
+    for change in changes:
+        key = clause_key(change.setting.clause)
+        value = change.setting.clause.text.partition(": ")[2]
+        if key in overridden or not is_default(*key, value):
+            remaining.append(change)
+    return remaining
 
 
 def _unverified_remainder(
@@ -101,15 +130,8 @@ def _unverified_remainder(
     old: ClusterConfig | None,
     new: ClusterConfig | None,
     file: Configuration,
-    *,
-    is_simulated: bool,
 ) -> Iterator[Unverified]:
     """Report the lines that no stage covers, or the whole new ``file`` if no line explains a difference."""
-    # Without a simulation of corosync, a longer token timeout is still known to be safe.
-    if not is_simulated and old and new and _raises_token(old, new, file):
-        changes = [change for change in changes if clause_key(change.setting.clause) not in _TOKEN_KEYS]
-        new = _with_token_of(old, new)
-
     for change in changes:
         if change.setting.is_used:
             yield change.unverified(_NOT_EVALUATED)

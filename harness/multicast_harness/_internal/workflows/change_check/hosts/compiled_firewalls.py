@@ -103,7 +103,8 @@ def _changed_settings(old: CompiledFirewall, new: CompiledFirewall) -> Iterator[
     for key, setting in (old.settings | new.settings).items():
         if key in new.settings:
             side = "added"
-            is_harmless = key in old.settings and old.settings[key].value == setting.value
+            is_unchanged = key in old.settings and old.settings[key].value == setting.value
+            is_harmless = is_unchanged or (setting.is_standard and not old.is_enabled)
         else:
             side = "removed"
             is_harmless = setting.only_restricts

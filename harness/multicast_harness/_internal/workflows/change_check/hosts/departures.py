@@ -9,10 +9,10 @@ from multicast_harness._internal.ingest.draft.hosts.path import HostPath
 from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink, is_in_subnet, uplink
 from multicast_harness._internal.ingest.draft.model import Draft, DraftNode
 from multicast_harness._internal.ingest.draft.nodes import node_name
+from multicast_harness._internal.ingest.draft.site_network.inactive_interfaces import kept_down
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.vlan_ranges import vlans
 from multicast_harness._internal.workflows.change_check.site import Deployment
-from multicast_harness._internal.workflows.needs.interfaces import kept_down
 
 _STARTS = re.compile(r"(?:auto|allow-\w+) +(?P<names>.+)")
 

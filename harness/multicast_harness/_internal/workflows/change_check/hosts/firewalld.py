@@ -9,10 +9,12 @@ from multicast_harness._internal.ingest.configs.linux.firewalld import compile_f
 from multicast_harness._internal.ingest.configs.linux.firewalld_files import find_syntax_error
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.nodes import known_nodes
+from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.ingest.file_keys import file_key
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.service_inputs import FirewalldFolder, firewalld_guess
 from multicast_harness._internal.workflows.change_check.hosts.compiled_firewalls import changed_rules
+from multicast_harness._internal.workflows.change_check.hosts.interfaces import formerly_unused, predecessors
 from multicast_harness._internal.workflows.change_check.hosts.proxmox_inputs import Finding, changed_problems
 from multicast_harness._internal.workflows.change_check.line_diff import SettingChange, Unverified
 from multicast_harness._internal.workflows.change_check.pairing import DevicePair
@@ -54,12 +56,13 @@ def _compare_folders(
     new_firewall = compile_firewalld(new_folder.files, new_zones)
     yield from changed_problems(old_firewall.problems, new_firewall.problems)
 
-    added_zones = _added_interfaces(old_folder.configuration(old.hosts), new_zones)
-    if added_zones:
-        # An added interface had no traffic to lose, so it is compared within its new zone.
-        zones = dict(old_zones or {})
-        zones.update(added_zones)
-        old_firewall = compile_firewalld(old_folder.files, zones)
+    old_host, new_host = old_folder.configuration(old.hosts), new_folder.configuration(new.hosts)
+    if old_host is not None and new_host is not None:
+        # The needs check the new traffic of an interface that had no traffic to lose.
+        unused = formerly_unused(old_host, new_host)
+        zones = _with_inherited_zones(old_zones, old_host, new_host)
+        old_firewall = compile_firewalld(old_folder.files, zones, omitted=unused)
+        new_firewall = compile_firewalld(new_folder.files, new_zones, omitted=unused)
     node = new_folder.owner(known_nodes(new.hosts, new.cluster))
     host = node or new_folder.host or "the host"
     yield from changed_rules(host, old_firewall, new_firewall, nodes, is_simulated=False)
@@ -67,22 +70,42 @@ def _compare_folders(
 
 
 def is_compared_zone(change: SettingChange, pair: DevicePair, new: Site) -> bool:
-    """Return whether a changed line selects a zone whose rules ``firewalld_findings`` compares."""
+    """Return whether a changed line selects a zone whose rules are compared, or for an unused interface."""
     if change.setting.note != UNKNOWN_ZONE:
         return False
     host = pair.old if change.kind == "removed" else pair.new
     has_zone = any(interface in host.device.zones for interface in change.setting.subjects)
     if not has_zone:
         return False
-    # The rules are compared only if the input has the host's copy of /etc/firewalld.
+    if formerly_unused(pair.old, pair.new).issuperset(change.setting.subjects):
+        return change.kind == "removed" or _has_rules(pair, new) or not _has_new_link(pair, new)
+    return _has_rules(pair, new)
+
+
+def _has_new_link(pair: DevicePair, new: Site) -> bool:
+    """Return whether corosync uses an address that a host gains, so that the rules for it matter."""
+    old_host, new_host = (Host(name="", device=version.device) for version in (pair.old, pair.new))
+    gained = {str(own.value.ip) for own in new_host.addresses if not old_host.find(own.value.ip)}
+    for node in new.cluster.nodes if new.cluster else ():
+        if any(new.host_addresses.get(text.lower(), text) in gained for _, text in node.addresses):
+            return True
+    return False
+
+
+def _has_rules(pair: DevicePair, new: Site) -> bool:
+    """Return whether the input has a host's copy of /etc/firewalld."""
     return any(folder.configuration(new.hosts) is pair.new for folder in new.firewalld)
 
 
-def _added_interfaces(old: Configuration | None, new_zones: Mapping[str, str] | None) -> dict[str, str]:
-    """Return the zones of the interfaces that the old configuration of a host lacks."""
-    if old is None or new_zones is None:
-        return {}
-    return {name: zone for name, zone in new_zones.items() if name not in old.device.network.interfaces}
+def _with_inherited_zones(
+    zones: Mapping[str, str] | None, old: Configuration, new: Configuration
+) -> dict[str, str] | None:
+    """Add each new interface that takes over an address to the old zones, in the zone of that address."""
+    inherited = {}
+    for name, predecessor in predecessors(old, new).items():
+        if name not in old.device.network.interfaces and predecessor in old.device.zones:
+            inherited[name] = old.device.zones[predecessor]
+    return None if zones is None else {**zones, **inherited}
 
 
 def _folders(site: Site) -> dict[str, FirewalldFolder]:

@@ -14,6 +14,11 @@ from itertools import pairwise
 from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.ingest.configs.linux.bonds import FAILOVER_OPTIONS
 from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.draft.site_network.inactive_interfaces import (
+    down_interfaces,
+    inactive_interfaces,
+    without_arp,
+)
 from multicast_harness._internal.site.attachments import Attachment, FrameTracer, Tags
 from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, format_ranges
@@ -28,6 +33,13 @@ from multicast_harness._internal.workflows.change_check.hosts.differences import
     Severity,
     Surroundings,
 )
+from multicast_harness._internal.workflows.change_check.hosts.interfaces import (
+    compared_settings,
+    guest_interfaces,
+    is_bare,
+    started_interfaces,
+    usable_addresses,
+)
 from multicast_harness._internal.workflows.change_check.hosts.setting_effects import (
     EFFECTS,
     SWITCH_INDEPENDENT,
@@ -39,16 +51,6 @@ from multicast_harness._internal.workflows.needs.card_names import (
     lines_naming,
     orphaned_cards,
     renamed_cards,
-)
-from multicast_harness._internal.workflows.needs.interfaces import (
-    down_interfaces,
-    guest_interfaces,
-    inactive_interfaces,
-    interface_settings,
-    is_bare,
-    started_interfaces,
-    usable_addresses,
-    without_arp,
 )
 
 _DYNAMIC = {"dhcp": "the DHCP address", "dhcp6": "the automatic IPv6 address"}
@@ -73,8 +75,8 @@ class HostComparison:
     def __init__(self, old: Configuration, new: Configuration, site: Surroundings) -> None:
         self._old, self._new, self._site = old, new, site
         self._old_settings, self._new_settings = (
-            interface_settings(old.device),
-            interface_settings(new.device),
+            compared_settings(old.device),
+            compared_settings(new.device),
         )
         down = inactive_interfaces(new, old)
         self._old_tracer = FrameTracer(old.device, down_interfaces(old.device))

@@ -12,12 +12,12 @@ from typing import assert_never
 
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.site.devices import STANDARD_MTU
+from multicast_harness._internal.site.host_settings.interfaces import ActiveInterface
 from multicast_harness._internal.site.hosts import BRIDGE_PORT, HostRoute
 from multicast_harness._internal.workflows.rehearsal.instructions.files import quote
 from multicast_harness._internal.workflows.rehearsal.ordering.kernel_state import (
     BOND_RESTART_DEFAULTS,
     BOND_RESTART_OPTIONS,
-    ActiveInterface,
     NetworkChange,
     has_new_mtu,
     started_interfaces,
@@ -395,7 +395,8 @@ def _additions(old: ActiveInterface, new: ActiveInterface) -> Iterator[str]:
 def _route(route: HostRoute) -> str:
     gateway = f" via {route.gateway}" if route.gateway else ""
     metric = f" metric {route.metric}" if route.metric else ""
-    return f"{route.destination}{gateway} dev {quote(route.interface)}{metric}"
+    onlink = " onlink" if route.is_onlink else ""
+    return f"{route.destination}{gateway} dev {quote(route.interface)}{metric}{onlink}"
 
 
 def _link_settings(change: NetworkChange, complete: Collection[str] = ()) -> Iterator[str]:

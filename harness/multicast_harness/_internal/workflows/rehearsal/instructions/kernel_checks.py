@@ -6,11 +6,11 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
+from multicast_harness._internal.site.host_settings.interfaces import ActiveInterface
 from multicast_harness._internal.site.hosts import HostRoute
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, vlans
 from multicast_harness._internal.workflows.rehearsal.instructions.files import quote
 from multicast_harness._internal.workflows.rehearsal.ordering.kernel_state import (
-    ActiveInterface,
     NetworkChange,
     has_new_mtu,
 )

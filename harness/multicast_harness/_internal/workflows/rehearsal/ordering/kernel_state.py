@@ -1,69 +1,24 @@
-"""The interfaces that a host's configuration creates in the kernel, in the vocabulary of iproute2.
-
-The ``LinkTable`` of a replica has only the interfaces that carry the cluster's traffic, with stand-ins for
-some of them. A real host needs all interfaces, and the difference between specified and default values.
-"""
+"""Compare the interfaces that two versions of a host bring up, in the vocabulary of iproute2."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass
 from functools import cached_property
 
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.site.attachments import OVS
-from multicast_harness._internal.site.devices import STANDARD_MTU, Bridge, Port, Settings
-from multicast_harness._internal.site.hosts import BRIDGE_PORT, OVS_INTERNAL, HostRoute
+from multicast_harness._internal.site.host_settings.defaults import KERNEL_DEFAULTS
+from multicast_harness._internal.site.host_settings.interfaces import ActiveInterface
+from multicast_harness._internal.site.host_settings.options import ARP_MONITOR
+from multicast_harness._internal.site.hosts import BRIDGE_PORT
 from multicast_harness._internal.workflows.change_check.line_diff import changed_settings
-from multicast_harness._internal.workflows.rehearsal.ordering import host_options
-from multicast_harness._internal.workflows.rehearsal.ordering.host_options import (
-    DEFAULTS,
-    interface_settings,
-    ovs_port_columns,
-    translate,
-)
 
-BOND_RESTART_DEFAULTS = {"lacp_rate": "slow", "xmit_hash_policy": "layer2", "min_links": "0"}
+BOND_RESTART_DEFAULTS = {
+    option: KERNEL_DEFAULTS["bond"][option] for option in ("lacp_rate", "xmit_hash_policy", "min_links")
+}
 """The options for which ifupdown2 takes a Linux bond down, as it does for its mode, with their defaults."""
 BOND_RESTART_OPTIONS = frozenset({"mode", *BOND_RESTART_DEFAULTS})
-_REPRESENTED = frozenset(
-    {"mtu", "other_addresses", "autostart", "primary", "lacp_rate", *host_options.BRIDGE, *host_options.BOND}
-)
-"""The stored settings of an interface that have a field in ``ActiveInterface``."""
-_USUAL_MIIMON = "100"
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ActiveInterface:
-    """An interface that the configuration brings up. The defaults describe an unconfigured card.
-
-    ``options`` and ``port_options`` hold only the values that the files specify. ``columns`` holds the values
-    of Open vSwitch by table and column, and ``other`` holds the settings that have no command here.
-    """
-
-    name: str
-    kind: str = ""
-    parent: str = ""
-    vlan: int | None = None
-    master: str = ""
-    mtu: int = STANDARD_MTU
-    has_own_mtu: bool = False
-    addresses: tuple[str, ...] = ()
-    routes: tuple[HostRoute, ...] = ()
-    options: Mapping[str, str] = field(default_factory=dict)
-    port_options: Mapping[str, str] = field(default_factory=dict)
-    columns: Mapping[tuple[str, str], str] = field(default_factory=dict)
-    other: Mapping[str, object] = field(default_factory=dict)
-    is_ovs: bool = False
-    """Whether Open vSwitch creates the interface."""
-    is_declared: bool = False
-    """Whether the interface has a stanza or a file, and is not only named by another interface."""
-
-    @property
-    def is_virtual(self) -> bool:
-        """Whether ``ip link delete`` removes the interface."""
-        return bool(self.kind) and not self.is_ovs
 
 
 @dataclass(frozen=True, eq=False)
@@ -76,12 +31,12 @@ class NetworkChange:
     @cached_property
     def old(self) -> dict[str, ActiveInterface]:
         """The interfaces before the change."""
-        return active_interfaces(self.before)
+        return _in_start_order(self.before)
 
     @cached_property
     def new(self) -> dict[str, ActiveInterface]:
         """The interfaces after the change."""
-        return active_interfaces(self.after)
+        return _in_start_order(self.after)
 
     @cached_property
     def removed(self) -> list[ActiveInterface]:
@@ -157,16 +112,18 @@ class NetworkChange:
         return ActiveInterface(name=name)
 
     def changed_options(self, name: str) -> dict[str, str]:
-        """Return the new value of each changed option of a bond or a bridge."""
+        """Return the new value of each changed option of a bond or a bridge, apart from the ARP monitor."""
         interface = self.new[name]
-        return _changed(self.previous(name).options, interface.options, DEFAULTS.get(interface.kind, {}))
+        defaults = KERNEL_DEFAULTS.get(interface.kind, {})
+        changed = _changed(self.previous(name).options, interface.options, defaults)
+        return {key: value for key, value in changed.items() if key not in ARP_MONITOR}
 
     def changed_port_options(self, name: str) -> dict[str, str]:
         """Return the new value of each changed option that an interface has as a bridge port."""
         old, new = self.previous(name), self.new[name]
         # A port that joins another bridge starts with the default options.
         old_options = old.port_options if old.master == new.master else {}
-        return _changed(old_options, new.port_options, DEFAULTS[BRIDGE_PORT])
+        return _changed(old_options, new.port_options, KERNEL_DEFAULTS[BRIDGE_PORT])
 
     def is_changed(self, name: str) -> bool:
         """Return whether any setting of an interface changes."""
@@ -230,7 +187,7 @@ def _changed(old: Mapping[str, str], new: Mapping[str, str], defaults: Mapping[s
     return changed
 
 
-def active_interfaces(host: Host) -> dict[str, ActiveInterface]:
+def _in_start_order(host: Host) -> dict[str, ActiveInterface]:
     """Return the interfaces that a host brings up. Each follows the interfaces below it."""
     ordered: dict[str, ActiveInterface] = {}
     skipped = {"lo", *host.down}
@@ -242,7 +199,7 @@ def active_interfaces(host: Host) -> dict[str, ActiveInterface]:
         visited.add(name)
         for lower in host.device.network.lower(host.tracer.interfaces[name]):
             add_with_lower_interfaces(lower.name)
-        ordered[name] = _interface(host, name)
+        ordered[name] = host.interface(name)
 
     started = _started_at_boot(host)
     for name in host.tracer.interfaces:
@@ -272,88 +229,3 @@ def started_interfaces(host: Host, start_class: str = "") -> set[str]:
             stack = network.stack(network.interfaces[name])
             names.update(lower.name for lower in stack)
     return names
-
-
-def _interface(host: Host, name: str) -> ActiveInterface:
-    """Return the state in which the configuration of a host leaves one interface."""
-    stored, device = host.tracer.interfaces[name], host.device
-    settings = interface_settings(host, name)
-    addresses = [address for address in host.addresses if address.interface == name]
-    routes = [route for route in host.routes if route.interface == name]
-    active_master = "" if stored.master in host.down else stored.master
-    interface = ActiveInterface(
-        name=name,
-        kind=stored.kind,
-        master=active_master,
-        mtu=host.tracer.mtu(name),
-        has_own_mtu=stored.mtu is not None,
-        addresses=tuple(str(address.value) for address in addresses),
-        routes=tuple(routes),
-        other=_settings_without_command(host, name, settings),
-        is_ovs=stored.is_ovs_bond or stored.kind == OVS_INTERNAL,
-        is_declared=stored.addresses is not None,
-    )
-    if stored.kind == "vlan":
-        interface = replace(interface, parent=stored.parent, vlan=stored.vlan)
-    if name in device.bridges:
-        interface = _as_bridge(interface, device.bridges[name], settings)
-    elif stored.kind == "bond" and not stored.is_ovs_bond:
-        interface = replace(interface, options=_bond_options(host, device.lags[name]))
-    if interface.master in device.bridges:
-        interface = _as_bridge_port(interface, host, device.bridges[interface.master])
-    return interface
-
-
-def _settings_without_command(host: Host, name: str, settings: Settings) -> dict[str, object]:
-    """Return the settings of an interface for which a runbook has no ``ip`` command."""
-    device = host.device
-    keys_without_field = settings.keys() - _REPRESENTED
-    other: dict[str, object] = {key: settings[key] for key in keys_without_field}
-    declared_addresses = host.tracer.interfaces[name].addresses
-    if declared_addresses and "dhcp" in declared_addresses:
-        other["dhcp"] = True
-    if name in device.tunnels:
-        other["tunnel"] = device.tunnels[name]
-    port = device.lags.get(name) or device.ports.get(name)
-    if port is not None and port.mode in {"access", "trunk"}:
-        other["vlans"] = port.vlan, port.native, port.allowed
-    return other
-
-
-def _as_bridge_port(interface: ActiveInterface, host: Host, bridge: Bridge) -> ActiveInterface:
-    if bridge.kind == OVS:
-        values = ovs_port_columns(host, bridge, interface.name)
-        columns = {("Port", key): value for key, value in values.items()}
-        return replace(interface, columns=columns)
-    options = translate(bridge.port_options.get(interface.name, {}), host_options.BRIDGE_PORT)
-    return replace(interface, port_options=options)
-
-
-def _as_bridge(interface: ActiveInterface, bridge: Bridge, settings: Settings) -> ActiveInterface:
-    """Add the database columns of an Open vSwitch bridge, or the options of a Linux bridge."""
-    if bridge.kind == OVS:
-        with_snooping = {**settings, "snooping": bool(bridge.snooping.is_on)}
-        values = translate(with_snooping, host_options.OVS_BRIDGE)
-        columns = {("Bridge", key): value for key, value in values.items()}
-        return replace(interface, is_ovs=True, columns=columns)
-    return replace(interface, options=host_options.bridge_options(bridge))
-
-
-def _bond_options(host: Host, bond: Port) -> dict[str, str]:
-    options = translate(bond.settings, host_options.BOND)
-    is_lacp = bond.bundling == "lacp"
-    if is_lacp:
-        options["mode"] = "802.3ad"
-        options["lacp_rate"] = str(bond.settings.get("lacp_rate", "slow"))
-    else:
-        options["mode"] = bond.bundling or "balance-rr"
-    # The kernel monitors the links of an LACP bond by default, and NetworkManager those of any bond.
-    if is_lacp or host.device.platform == "networkmanager":
-        options.setdefault("miimon", _USUAL_MIIMON)
-    # The kernel rejects the delays unless it monitors the links.
-    if options.get("miimon", "0") == "0":
-        for delay in host_options.BOND_DELAYS:
-            options.pop(delay, None)
-    if bond.bundling == "active-backup" and bond.settings.get("primary") in bond.members:
-        options["primary"] = str(bond.settings["primary"])
-    return options

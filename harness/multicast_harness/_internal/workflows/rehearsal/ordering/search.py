@@ -366,7 +366,11 @@ class OrderSearch:
         can_join = is_complete or not is_shared_behind
         yield from self._start_units(state, config, can_join=can_join)
 
-        with_old_settings = [node for node in running if not is_same_config(state.running[node], config)]
+        with_old_settings = [
+            node
+            for node in running
+            if not is_same_config(state.running[node], config) or state.has_stale_names(node)
+        ]
         restarting = with_old_settings if is_complete else _first_restarts(state, config, with_old_settings)
         for node in restarting:
             yield _single_step("restart", "corosync", "on", node)

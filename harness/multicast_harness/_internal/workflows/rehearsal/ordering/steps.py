@@ -279,7 +279,7 @@ def _state_after(state: SiteState, operation: Operation) -> SiteState:  # noqa: 
     other_daemons = {node: config for node, config in state.running.items() if node != name}
     match operation.action:
         case StepAction.NETWORK:
-            return replace(state, hosts={**state.hosts, name: source.hosts[name]})
+            return state.with_host(source.hosts[name])
         case StepAction.CABLES:
             moved = {card: cable for card, cable in source.cables.items() if card.host == name}
             return replace(state, cables={**state.cables, **moved})
@@ -334,7 +334,7 @@ def _with_services(state: SiteState, source: SiteState) -> SiteState:
 
 def _start(transition: StepTransition, node: str) -> StepTransition:
     """Start corosync with the node's file. It exits if it meets a higher config_version."""
-    state = transition.after
+    state = transition.after.with_current_names(node)
     config = state.files.get(node)
     if node not in state.hosts:
         return _impossible(transition, f"{node} has no network configuration")
@@ -419,9 +419,10 @@ def _reload(transition: StepTransition, earlier: SiteState | None = None) -> Ste
     remarks = list(transition.remarks)
     for node in members:
         file = state.files[node]
-        if rejection := reload_rejection(running[node], file):
+        if rejection := reload_rejection(state.resolved_running(node), state.resolved_file(node)):
             remarks.append(f"corosync rejects the reload: {rejection}")
             continue
+        state = state.with_current_names(node)
         running[node] = reloaded(running[node], file)
         ignored = fixed_changes(running[node], file)
         remarks += [f"corosync ignores the new {setting} until it restarts" for setting in ignored]

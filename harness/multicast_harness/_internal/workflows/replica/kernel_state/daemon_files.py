@@ -26,6 +26,7 @@ from multicast_harness._internal.secrets import HIDDEN, scrub_configuration
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.corosync_keys import HEADER, Trait, has_trait, split_key
 from multicast_harness._internal.site.firewall import block_range, count_open_braces
+from multicast_harness._internal.site.host_files import parse_hosts
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostState
 
 HOSTS = "/etc/hosts"
@@ -137,12 +138,8 @@ def lab_corosync_file(config: ClusterConfig) -> tuple[str, list[Assumption]]:
 
 def resolve_name(hosts: str, name: str) -> dict[int, str]:
     """Return the addresses that a hosts file lists for a name, by line number."""
-    addresses = {}
-    for number, line in enumerate(hosts.split("\n"), 1):
-        words = line.lower().split()
-        if name.lower() in words[1:]:
-            addresses[number] = words[0]
-    return addresses
+    entries = parse_hosts(hosts.split("\n"))
+    return {entry.line: str(entry.address) for entry in entries if entry.name == name.lower()}
 
 
 def link_names(corosync: str) -> list[str]:

@@ -17,7 +17,7 @@ from multicast_harness._internal.site.linux_commands import LinuxCommand, sysctl
 from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
 from multicast_harness._internal.workflows.planned.network_settings import (
     Key,
-    configured_settings,
+    editable_settings,
     link_options,
 )
 from multicast_harness._internal.workflows.replica.kernel_state.listings import Recording
@@ -334,7 +334,7 @@ def _compare_option(node: RecordedNode, key: Key, new_value: str) -> LastingChan
         return None
     if not _configured(device, interface).flags:  # The files do not mention the interface.
         return None
-    configured = configured_settings(device).get(key, "")
+    configured = editable_settings(device).get(key, "")
     if configured == new_value:
         return _in_files(node, f"already has the right {option} for {interface}", is_needed=False)
     default = "1500" if option == "mtu" else ""
@@ -419,7 +419,7 @@ def _set_option(
     line = f"{keyword} {written_value}" if keyword else ""
 
     def is_wrong(device: Device) -> bool:
-        return bool(configured) and configured_settings(device).get(Key(interface, option)) == configured
+        return bool(configured) and editable_settings(device).get(Key(interface, option)) == configured
 
     correction = _correct_line(node, interface, is_wrong=is_wrong, text=text, new_line=line)
     return correction or _in_files(node, text, lines=[line])

@@ -8,15 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 
-from multicast_harness._internal.ingest.draft.site_network.hosts import Host
-from multicast_harness._internal.site.devices import Bridge, Port, Settings, Value
-from multicast_harness._internal.site.hosts import OPTIONS
+from multicast_harness._internal.site.devices import Value
 
 Translation = Mapping[str, tuple[str, Callable[[Value], str]]]
 """The keyword of each setting, and the function that formats its value."""
 
-DEFAULTS = {**OPTIONS, "bridge": {**OPTIONS["bridge"], "mcast_snooping": "1"}}
-"""The default options of the kernel for each kind of interface."""
 _ROUTER_TYPES = ("disabled", "auto", "permanent", "temporary")
 
 
@@ -82,8 +78,11 @@ BRIDGE_PORT: Translation = {
 }
 BOND_DELAYS = ("updelay", "downdelay")
 """The kernel accepts these options only if miimon is set."""
+ARP_MONITOR = ("arp_interval", "arp_ip_target", "arp_validate")
+"""The kernel accepts these options only if miimon is not set."""
 BOND: Translation = {
-    key: (key, str) for key in ("miimon", *BOND_DELAYS, "xmit_hash_policy", "min_links", "resend_igmp")
+    key: (key, str)
+    for key in ("miimon", *BOND_DELAYS, *ARP_MONITOR, "xmit_hash_policy", "min_links", "resend_igmp")
 }
 FLAGS: Translation = {key: (key, _on_or_off) for key in ("multicast", "allmulticast")}
 
@@ -124,58 +123,3 @@ def translate(settings: Mapping[str, Value], translation: Translation) -> dict[s
             keyword, format_value = translation[name]
             translated[keyword] = format_value(value)
     return translated
-
-
-def bridge_options(bridge: Bridge) -> dict[str, str]:
-    """Return the options that the files specify for a Linux bridge."""
-    options = translate(bridge.settings, BRIDGE)
-    if bridge.snooping.is_on is False:
-        options["mcast_snooping"] = "0"
-    if bridge.querier.is_on:
-        options["mcast_querier"] = "1"
-    if bridge.vlan_aware:
-        options["vlan_filtering"] = "1"
-    return options
-
-
-def interface_settings(host: Host, name: str) -> Settings:
-    """Return the stored settings of an interface, without those that it has as a bridge port."""
-    device = host.device
-    settings: Settings = {}
-    for table in (device.ports, device.lags, device.routed, device.bridges):
-        if name in table:
-            settings |= table[name].settings
-    return settings
-
-
-def ovs_port_columns(host: Host, bridge: Bridge, name: str) -> dict[str, str]:
-    """Return the columns of a port of Open vSwitch, without those of the spanning tree."""
-    port_options = bridge.port_options.get(name, {})
-    columns = translate(port_options, OVS_PORT)
-    bond_or_port = host.device.lags.get(name) or host.device.ports.get(name)
-    if bond_or_port is not None:
-        columns |= _vlan_columns(bond_or_port)
-    if host.tracer.interfaces[name].is_ovs_bond:
-        columns |= _bond_columns(host.device.lags[name])
-    return columns
-
-
-def _vlan_columns(port: Port) -> dict[str, str]:
-    if port.mode == "access":
-        return {"tag": str(port.vlan)}
-    if port.mode != "trunk":
-        return {}
-    columns = {}
-    if port.native is not None:
-        columns["tag"] = str(port.native)
-    # The model lists only the native VLAN for a trunk that carries all VLANs.
-    if port.allowed != str(port.native):
-        columns["trunks"] = port.allowed
-    return columns
-
-
-def _bond_columns(bond: Port) -> dict[str, str]:
-    implied: Settings = {"bond_mode": bond.bundling}
-    if bond.bundling == "lacp":
-        implied = {"lacp": "active", "bond_mode": "balance-tcp"}
-    return translate(implied | bond.settings, OVS_BOND)
