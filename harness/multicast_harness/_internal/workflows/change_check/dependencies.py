@@ -30,6 +30,7 @@ from multicast_harness._internal.workflows.needs.packets import denies_packet
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.needs.switching import VlanSegment
 
+_Crossing = NewCrossing[HostHop] | NewCrossing[PortHop]
 _ASPECTS = {
     Selector.ANY: frozenset(Aspect),
     Selector.SENDER: frozenset({Aspect.PORT, Aspect.VLAN, Aspect.SENDER}),
@@ -86,7 +87,8 @@ class LineDependencies:
         if not self._lines:
             return
         crossings = self._proven.new_crossings(state)
-        for crossing in (*crossings.cards, *crossings.ports):
+        all_crossings: list[_Crossing] = [*crossings.cards, *crossings.ports]
+        for crossing in all_crossings:
             for device, line in self._lines_at(state, crossing.hop):
                 if _can_react(line, crossing):
                     yield device, line, crossing.describe()
@@ -161,7 +163,7 @@ class LineDependencies:
         return replace(assumption, file=file, line=line)
 
 
-def _can_react(line: IgnoredLine, crossing: NewCrossing[HostHop] | NewCrossing[PortHop]) -> bool:
+def _can_react(line: IgnoredLine, crossing: _Crossing) -> bool:
     """Return whether a line may treat the new traffic of a crossing differently from the tested traffic."""
     if line.is_failover:
         return False

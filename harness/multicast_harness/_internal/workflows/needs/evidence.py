@@ -55,7 +55,7 @@ def _has_output(site: Site) -> bool:
         is_output = bool(member.command) and not member.path
         if is_output or member.kind is MemberKind.LOG:
             return True
-    files = (site.parser.file(member, site.platform) for member in site.selection.members)
+    files = (site.parse(member) for member in site.selection.members)
     return any(file.status in {FileStatus.OUTPUT, FileStatus.LOG} or file.output_lines for file in files)
 
 
