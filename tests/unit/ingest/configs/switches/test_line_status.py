@@ -85,7 +85,7 @@ def test_an_arista_banner_ends_at_eof():
         (" ip igmp access-group 40\n", Impact.UNMODELLED),
         ("class-map C\n match access-group 40\n", Impact.NONE),
         (
-            " service-policy input P\npolicy-map P\n class C\nclass-map C\n match access-group 40\n",
+            " service-policy input P\npolicy-map P\n class C\n  drop\nclass-map C\n match access-group 40\n",
             Impact.UNMODELLED,
         ),
     ],

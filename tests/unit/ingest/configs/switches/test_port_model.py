@@ -480,7 +480,7 @@ def test_one_inexact_entry_excludes_whole_access_list(entry):
 
 
 def test_an_access_list_that_a_policy_also_uses_remains_an_assumption():
-    policy = "policy-map P\n class C\nclass-map C\n match access-group 7\n"
+    policy = "policy-map P\n class C\n  drop\nclass-map C\n match access-group 7\n"
     parsed = Parsed(f"access-list 7 permit any\n{policy}{IOS} ip access-group 7 in\n service-policy input P")
     assert "access-list 7 permit any" in parsed.ignored
 
