@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import pytest
 from multicast_harness import check_change, rehearse
+from multicast_harness._internal.workflows.change_check.needs_check import CablingQuestion
 from multicast_harness._internal.workflows.replica.site_replica import plan_of
 
 from benchmarks.agreement.command_agreement_cases.files import LAYOUTS
@@ -101,7 +102,9 @@ def test_verdict_names_a_trunk_that_may_lead_to_a_querier(tmp_path, has_unknown_
 
     result = predict(tmp_path, site, steps=["restart corosync on n1"])
 
-    assert result.status == "failed"
+    # Without a trunk, the cluster works only if the unverified default of its switches is wrong.
+    assert result.status == "unverified"
+    assert isinstance(result.unapplied[0], CablingQuestion)
     assert (port in result.verdict) is has_unknown_trunk
 
 
@@ -118,8 +121,8 @@ def test_first_firewall_rules_may_drop_other_connections(tmp_path, old_rule, sta
     assert result.status == status
 
 
-@pytest.mark.parametrize(("vlan_name", "health"), [("cluster", "broken"), ("blue", "unknown")])
-def test_dropped_queries_do_not_pass_if_no_port_names_a_node(tmp_path, vlan_name, health):
+@pytest.mark.parametrize("vlan_name", ["cluster", "blue"])
+def test_dropped_queries_do_not_pass_if_no_port_names_a_node(tmp_path, vlan_name):
     site = with_rule(with_querier("fir"), "-A INPUT -p igmp -j DROP").write(tmp_path)
     for path in site.glob("*.cfg"):
         text = re.sub(r" description n\d.*\n", "", path.read_text(encoding="utf-8"))
@@ -127,7 +130,7 @@ def test_dropped_queries_do_not_pass_if_no_port_names_a_node(tmp_path, vlan_name
 
     result = rehearse(site, step=["restart corosync on n1"], lab=False)
 
-    assert result.runbook.trial.final_needs["link0"].health == health
+    assert result.runbook.trial.final_needs["link0"].health == "unknown"
     assert check_change(site, site, require_healthy=True).status != "passed"
 
 

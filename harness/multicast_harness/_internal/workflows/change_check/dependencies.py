@@ -6,7 +6,7 @@ The running site shows that any other line is harmless.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 
@@ -14,10 +14,12 @@ from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
 from multicast_harness._internal.ingest.configs.base.line_rules import Selector
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
+from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.devices import vlan_subject
 from multicast_harness._internal.site.port_index import member_vlans
 from multicast_harness._internal.workflows.change_check.line_diff import Unverified
+from multicast_harness._internal.workflows.needs.cablings.open_links import End
 from multicast_harness._internal.workflows.needs.crossings import (
     Aspect,
     NewCrossing,
@@ -44,10 +46,16 @@ class LineDependencies:
     """Relates the ignored lines of a site to the states that a change leads through.
 
     ``versions`` begins with the state of OLD. ``sites`` holds the files from which the versions were read.
+    ``possible_ports`` holds the switch and the name of each port to which a card with a guessed cable may lead.
     """
 
-    def __init__(self, versions: Sequence[SiteState], sites: Sequence[Site]) -> None:
-        self._old, self._sites = versions[0], sites
+    def __init__(
+        self,
+        versions: Sequence[SiteState],
+        sites: Sequence[Site],
+        possible_ports: Mapping[Card, Sequence[End]],
+    ) -> None:
+        self._old, self._sites, self._possible_ports = versions[0], sites, possible_ports
         self._lines = IgnoredLines(versions)
 
     def doubts(self, states: Iterable[SiteState]) -> list[Unverified]:
@@ -130,7 +138,7 @@ class LineDependencies:
             return
 
         for name, switch in state.switches.items():
-            ports = _ports_on(switch, hop)
+            ports = self._ports_on(switch, hop)
             # Any switch may be the router of the VLAN.
             if ports is None and not hop.routed:
                 continue
@@ -143,6 +151,22 @@ class LineDependencies:
                     applies = ports is not None and line.scope.trusted_ports.isdisjoint(ports)
                 if applies:
                     yield name, line
+
+    def _ports_on(self, switch: Switch, hop: PortHop) -> list[str] | None:
+        """Return the ports and LAGs of a switch that a hop may cross, or None if it is on other switches."""
+        port = hop.port
+        ends = list(port.members)
+        varied_cards = [card for card in port.cards if port.is_guess and card in self._possible_ports]
+        for card in varied_cards:
+            ends += self._possible_ports[card]
+        names = []
+        for owner, member in ends:
+            if owner == switch.name:
+                names += [member, switch.group(member).name]
+        if not port.members and not varied_cards and port.switch == switch.name:
+            # Nothing is known about this port, so it may be any port of its VLAN.
+            return [name for name in switch.ports if hop.vlan in member_vlans(switch.group(name))]
+        return names if names or port.switch == switch.name else None
 
     @cached_property
     def _joined_files(self) -> dict[str, NetworkFiles]:
@@ -190,21 +214,6 @@ def _hops(state: SiteState) -> list[HostHop | PortHop]:
     for _, _, route in traced_routes(state):
         hops.update(dict.fromkeys(route.hops))
     return list(hops)
-
-
-def _ports_on(switch: Switch, hop: PortHop) -> list[str] | None:
-    """Return the ports and LAGs of a hop on one switch, or None if the hop is on other switches."""
-    port = hop.port
-    if not port.members:
-        if port.switch != switch.name:
-            return None
-        # An unknown port may be any port of its VLAN.
-        return [name for name in switch.ports if hop.vlan in member_vlans(switch.group(name))]
-    names = []
-    for owner, member in port.members:
-        if owner == switch.name:
-            names += [member, switch.group(member).name]
-    return names or None
 
 
 def _lost_port(old: SiteState, state: SiteState) -> str:

@@ -32,8 +32,7 @@ from multicast_harness._internal.workflows.change_check.cluster_check import (
 )
 from multicast_harness._internal.workflows.change_check.comparison import NetworkComparison, compare
 from multicast_harness._internal.workflows.change_check.config_version import StaleVersion, stale_versions
-from multicast_harness._internal.workflows.change_check.deliberate_moves import DeliberateMoves, Finding
-from multicast_harness._internal.workflows.change_check.dependencies import LineDependencies
+from multicast_harness._internal.workflows.change_check.deliberate_moves import Finding
 from multicast_harness._internal.workflows.change_check.hosts import cluster_lines
 from multicast_harness._internal.workflows.change_check.hosts.changes import host_findings
 from multicast_harness._internal.workflows.change_check.hosts.firewall_lines import firewall_findings
@@ -47,6 +46,7 @@ from multicast_harness._internal.workflows.change_check.line_diff import Setting
 from multicast_harness._internal.workflows.change_check.losses import ConnectivityLoss
 from multicast_harness._internal.workflows.change_check.matched_lags import MatchedLags, find_matched_lags
 from multicast_harness._internal.workflows.change_check.needs_check import NeedOptions, check_needs
+from multicast_harness._internal.workflows.change_check.needs_findings import revise_with_needs
 from multicast_harness._internal.workflows.change_check.network_assumptions import (
     draft_in_vlan,
     network_assumptions,
@@ -88,7 +88,6 @@ from multicast_harness._internal.workflows.change_check.unverified_lines import 
     unverified_files,
     unverified_settings,
 )
-from multicast_harness._internal.workflows.needs.start_comparison import start_mismatches
 from multicast_harness._internal.workflows.needs.workload import unicast_transport
 
 _MAX_SIMULATIONS = 20
@@ -268,6 +267,8 @@ class ChangeCheck:
         yield from remarks_on_defaults
         if self._unicast_transport and self._networks.cluster:
             yield f"The cluster uses {self._unicast_transport}, so its nodes do not need multicast."
+        if self.needs is not None:
+            yield from self.needs.cabling_notes()
         if self.needs is not None and self._options.checks_order:
             yield from self.needs.order_notes()
 
@@ -315,21 +316,8 @@ class ChangeCheck:
         findings += [stale.finding for stale in self._stale_versions if not stale.is_refused]
         if self.needs is None:
             return findings
-
-        cluster_changes: list[SettingChange] = []
-        for pair in self._hosts:
-            if pair.new.device.cluster:
-                cluster_changes += pair.changes
-        findings = list(DeliberateMoves(self.needs, cluster_changes).revise(findings))
-        findings += list(self.needs.uncertain_needs(findings))
-        findings += self.needs.tracking_assumptions()
-        dependencies = LineDependencies((self.needs.old, self.needs.new), (self._before, self._after))
-        findings += dependencies.doubts([self.needs.new])
-        if self._options.checks_order:
-            findings += self.needs.precautions()
-            is_repaired = self.needs.comparison.keeps_quorum
-            findings += start_mismatches(self.needs.before, self._before, keeps_connections=is_repaired)
-        return findings
+        sites = self._before, self._after
+        return revise_with_needs(findings, self.needs, sites, self._hosts, self._options)
 
     def _check_cluster(self, campaign: Batch) -> ClusterComparison | None:
         """Simulate corosync before and after the change, and find the lines that cause a regression."""

@@ -13,6 +13,12 @@ from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.change_check.line_diff import Unverified
 from multicast_harness._internal.workflows.needs.assessment import Assessment, NeedResult
 from multicast_harness._internal.workflows.needs.balancing_bonds import balancing_assumptions
+from multicast_harness._internal.workflows.needs.cablings.doubts import (
+    CablingDoubt,
+    Evaluation,
+    find_cabling_doubt,
+)
+from multicast_harness._internal.workflows.needs.cablings.search import Alternative, Cablings
 from multicast_harness._internal.workflows.needs.catalogue import list_needs
 from multicast_harness._internal.workflows.needs.cluster_versions import NoClusterError
 from multicast_harness._internal.workflows.needs.delivery import Health
@@ -22,7 +28,16 @@ from multicast_harness._internal.workflows.needs.reloading import (
 )
 from multicast_harness._internal.workflows.needs.running_state import with_listed_interfaces
 from multicast_harness._internal.workflows.needs.state import SiteState, cluster_nodes
-from multicast_harness._internal.workflows.needs.versions import Versions, resolve_versions
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CablingQuestion(Unverified):
+    """A question about unknown ports or a missing switch, on whose answer the verdict depends."""
+
+    @classmethod
+    def of(cls, doubt: CablingDoubt, source: str) -> CablingQuestion:
+        """Return the finding for a doubt. It cites ``source``, which is the name of corosync.conf."""
+        return cls(file=source, reason=doubt.reason, remedy=doubt.remedy, code=doubt.code, needs_input=True)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -131,10 +146,10 @@ class NeedsComparison:
 class NeedsCheck:
     """Evaluates the needs in the first two of some versions. ``source`` is the new corosync.conf."""
 
-    def __init__(self, versions: Versions, source: str, order_check: OrderCheck | None = None) -> None:
-        self._versions, self.source = versions, source
-        self._order_check = order_check
-        self.old, self.new = versions.states[:2]
+    def __init__(self, cablings: Cablings, source: str, options: NeedOptions) -> None:
+        self.cablings, self._versions, self.source = cablings, cablings.versions, source
+        self._order_check, self._requires_healthy = options.order_check, options.require_healthy
+        self.old, self.new = with_listed_interfaces(self._versions.states, cablings.old_site)[:2]
         self.before, self.after = Assessment(self.old), Assessment(self.new)
         self._old_config, self._new_config = self.old.config, self.new.config
         self._validate_ignored_needs()
@@ -150,18 +165,45 @@ class NeedsCheck:
     @cached_property
     def comparison(self) -> NeedsComparison:
         """The needs before and after the change."""
-        before, after = self.before.needs, self.after.needs
-        removed_names = [name for name in before if name not in after]
-        names = [*after, *removed_names]
-        changes = [NeedChange(before=before.get(name), after=after.get(name)) for name in names]
+        changes = _need_changes(self.before, self.after)
         return NeedsComparison(
-            changes=tuple(changes),
+            changes=tuple(map(self._with_certainty, changes)),
             fenced=self.after.membership.fenced,
             assumptions=(
                 *self._versions.assumptions,
                 *balancing_assumptions(self.old, self.new, "the change"),
             ),
         )
+
+    def _with_certainty(self, change: NeedChange) -> NeedChange:
+        """Mark a fault as a guess if another cabling avoids it, and as certain if all cablings have it."""
+        if change.after is None or not self._is_failure(change):
+            return change
+        if self._cabling_doubt is not None and self._cabling_doubt.harmless is not None:
+            return replace(change, after=replace(change.after, is_guess=True))
+        if self.cablings.varies_all_guesses:
+            return replace(change, after=replace(change.after, is_guess=False))
+        return change
+
+    def _is_failure(self, change: NeedChange) -> bool:
+        return change.is_faulty and (change.is_worse or self._requires_healthy)
+
+    @cached_property
+    def _cabling_doubt(self) -> CablingDoubt | None:
+        return find_cabling_doubt(self.cablings, (self.old, self.new), self._evaluate_cabling)
+
+    def _evaluate_cabling(self, alternative: Alternative | None) -> Evaluation:
+        before, after = self.before, self.after
+        if alternative is not None:
+            before, after = Assessment(alternative.apply(self.old)), Assessment(alternative.apply(self.new))
+        return Evaluation(
+            is_harmful=any(map(self._is_failure, _need_changes(before, after))),
+            ranks={name: need.health.rank for name, need in after.needs.items()},
+        )
+
+    def cabling_notes(self) -> list[str]:
+        """Return the guessed cabling as lines of text, if the verdict depends on it."""
+        return [] if self._cabling_doubt is None else self._cabling_doubt.table_lines()
 
     @property
     def uses_multicast(self) -> bool:
@@ -177,7 +219,13 @@ class NeedsCheck:
         return is_unicast and is_certain and self._old_config.nodes != self._new_config.nodes
 
     def uncertain_needs(self, findings: Iterable[object]) -> Iterator[Unverified]:
-        """Yield the needs that may have become worse, unless the responsible line is among the findings."""
+        """Yield the question about the cabling, and the needs that may have become worse.
+
+        A need is omitted if the responsible line is among the findings.
+        """
+        doubt = self._cabling_doubt
+        if doubt is not None:
+            yield CablingQuestion.of(doubt, self.source)
         unverified = [finding for finding in findings if isinstance(finding, Unverified)]
         reported_lines = {(finding.file, finding.line) for finding in unverified}
         for change in self.comparison.changes:
@@ -186,6 +234,8 @@ class NeedsCheck:
                 continue
             reason = str(change)
             if change.latest.health is not Health.UNKNOWN:
+                if doubt is not None:
+                    continue
                 reason += ", if the guessed cabling is correct"
             yield Unverified(file=self.source, reason=reason)
 
@@ -230,10 +280,16 @@ class NeedsCheck:
         return self._order_check(self.old, self.new, self.source)
 
 
+def _need_changes(before: Assessment, after: Assessment) -> list[NeedChange]:
+    removed_names = [name for name in before.needs if name not in after.needs]
+    names = [*after.needs, *removed_names]
+    return [NeedChange(before=before.needs.get(name), after=after.needs.get(name)) for name in names]
+
+
 def check_needs(old: Site, new: Site, fencing: str | None, options: NeedOptions) -> NeedsCheck | None:
     """Return the check of the needs, or None if the input has no cluster. Raises ArgumentError."""
     try:
-        versions = resolve_versions((old, new), fencing, options.flows, options.ignored)
+        cablings = Cablings((old, new), fencing, options.flows, options.ignored)
     except NoClusterError as error:
         # Without a cluster, an option about its needs would be ignored silently.
         need_options = {
@@ -246,8 +302,7 @@ def check_needs(old: Site, new: Site, fencing: str | None, options: NeedOptions)
                 message = f"the needs of the cluster are unknown, because {error}"
                 raise ArgumentError(parameter, message) from error
         return None
-    versions = replace(versions, states=with_listed_interfaces(versions.states, old))
-    return NeedsCheck(versions, cluster_file_name(old, new), options.order_check)
+    return NeedsCheck(cablings, cluster_file_name(old, new), options)
 
 
 def cluster_file_name(old: Site, new: Site) -> str:

@@ -16,7 +16,10 @@ from typing import NamedTuple
 
 from multicast_harness._internal.analysis.explanation.trace import explain
 from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.verdicts.assumptions import Selector
+from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.runner.predict import Prediction, predict
+from multicast_harness._internal.engine.runner.sensitivity import unknown_of, vendor_defaults
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.ingest.draft.site_network.hosts import OwnAddress
 from multicast_harness._internal.ingest.draft.site_network.wiring import STAND_IN
@@ -24,6 +27,9 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.devices import FirewallCommand
 from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario import profiles
+from multicast_harness._internal.scenario.profiles import Profile
+from multicast_harness._internal.scenario.profiles.alternatives import alternatives, with_values
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.workflows.needs.delivery import (
     Connection,
@@ -82,6 +88,7 @@ class _SubnetResult:
     """The delivery within a subnet, without and with the hosts' filters for queries and reports."""
 
     members: Mapping[str, OwnAddress]
+    trial: _Trial
     unfiltered: _Delivery
     filtered: _Delivery
     filters: Mapping[str, MembershipFilter]
@@ -113,6 +120,13 @@ class MulticastDelivery:
         return ConnectionOutcome(
             Health.DEGRADED, f"multicast is lost unless the restart ends within {deadline_s:.0f} s"
         )
+
+    def deciding_default(self, connection: Connection) -> Assumption | None:
+        """Return an unverified vendor default with whose alternative a subnet loses no multicast, or None."""
+        result = self._result(connection)
+        if result is None or not result.unfiltered.losses:
+            return None
+        return _deciding_default(result.trial)
 
     def _previous_query_interval_s(self, connection: Connection) -> float | None:
         """Return the query interval in the previous state, or None unless the connection worked there."""
@@ -163,7 +177,7 @@ class MulticastDelivery:
         state = self._state
         for path in state.hosts[node].exits[address.interface]:
             ports = [port for _, port in state.switching.carriers(node, path.uplink)]
-            if state.switches and any(port.switch == STAND_IN for port in ports):
+            if state.switches and any(port.switch == STAND_IN and port.is_guess for port in ports):
                 reason = f"the switch port of {node} is unknown; describe the ports, or add a neighbour table"
                 return ConnectionOutcome(Health.UNKNOWN, reason)
         return ConnectionOutcome()
@@ -208,7 +222,9 @@ class MulticastDelivery:
         firewalls = tuple((name, filters[name].commands) for name in filters)
         # Without any filter, the trial is unchanged and its result comes from the cache.
         filtered = _simulate(trial._replace(firewalls=firewalls))
-        return _SubnetResult(members=members, unfiltered=unfiltered, filtered=filtered, filters=filters)
+        return _SubnetResult(
+            members=members, trial=trial, unfiltered=unfiltered, filtered=filtered, filters=filters
+        )
 
     def _members(self, subnet: _Subnet) -> dict[str, OwnAddress]:
         """Return the cluster address of each node in a subnet.
@@ -252,6 +268,29 @@ def _simulate(trial: _Trial) -> _Delivery:
     return _summarise(plan, prediction, explains_losses=not trial.firewalls)
 
 
+@lru_cache(maxsize=8)
+def _deciding_default(trial: _Trial) -> Assumption | None:
+    """Try the alternatives of each default that a simulation uses, until one of them ends all losses."""
+    prediction = predict(_plan(trial))
+    history = History(prediction.records, prediction.outcome.plan)
+    for assumption in vendor_defaults(Selector(history).defaults_of_run()):
+        name, setting = unknown_of(assumption)
+        if name not in profiles.names():
+            continue  # The user has supplied this profile.
+        profile = profiles.load(name)
+        for value in alternatives(profile, setting):
+            try:
+                plan = _plan(trial, {name: with_values(profile, {setting: value})})
+            except (ScenarioError, ValueError):
+                continue  # The configuration contradicts this value.
+            other = predict(plan)
+            if other.outcome.interrupted:
+                raise KeyboardInterrupt
+            if other.outcome.error is None and not _summarise(plan, other, explains_losses=False).losses:
+                return assumption
+    return None
+
+
 def _summarise(plan: Plan, prediction: Prediction, *, explains_losses: bool) -> _Delivery:
     """Return the losses that snooping causes in a simulation, and the properties of its queriers."""
     measured = measure_delivery(prediction)
@@ -273,9 +312,11 @@ def _summarise(plan: Plan, prediction: Prediction, *, explains_losses: bool) -> 
     )
 
 
-def _plan(trial: _Trial) -> Plan:
+def _plan(trial: _Trial, changed_profiles: Mapping[str, Profile] | None = None) -> Plan:
     traffic = {"corosync": trial.workload.traffic(trial.members)}
     scenario = trial_scenario(f"network: {trial.network}", traffic, [], duration_s=HOUR_S, speed=100)
+    if changed_profiles:
+        scenario = scenario.with_profiles(changed_profiles)
     plan = trial.workload.apply(build(scenario), ())
     firewalls = dict(trial.firewalls)
     hosts = tuple(replace(host, firewall=firewalls.get(host.name, host.firewall)) for host in plan.hosts)

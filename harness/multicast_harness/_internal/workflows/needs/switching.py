@@ -23,6 +23,7 @@ from multicast_harness._internal.ingest.draft.site_network.wiring import (
     Card,
     SwitchLink,
     lag_bundling,
+    tagged_addresses,
 )
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.scenario.values import LARGEST_MTU
@@ -294,8 +295,10 @@ class Switching:
             port = self._configured_port(ends, faces_host=True)
             port = replace(port, is_guess=any(cable.is_guess for cable in cables))
         else:
-            port = self._matching_port(key, cables[0].vlan)
-            port = replace(port, bundling=uplinks[cards[0]].bundling)
+            tags = tagged_addresses(self._layout.hosts[cards[0].host], uplinks[cards[0]])
+            is_tagged = cables[0].follows_host and any(tag == cables[0].vlan for tag, _ in tags)
+            port = self._matching_port(key, None if is_tagged else cables[0].vlan)
+            port = replace(port, bundling=uplinks[cards[0]].bundling, is_guess=cables[0].is_guess)
         fault = _bundling_fault(port, {uplinks[card] for card in cards}, cards)
         return self._without_blocked_vlans(replace(port, cards=tuple(cards), fault=fault))
 

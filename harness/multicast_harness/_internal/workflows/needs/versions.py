@@ -18,13 +18,14 @@ from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.ingest.draft.site_network.inactive_interfaces import inactive_interfaces
 from multicast_harness._internal.ingest.draft.site_network.meshes import find_direct_cables
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
-from multicast_harness._internal.ingest.draft.site_network.wiring import Card, SwitchLink, Wiring
+from multicast_harness._internal.ingest.draft.site_network.wiring import Cable, Card, SwitchLink, Wiring
 from multicast_harness._internal.ingest.edited_archives import has_edited_front_end
 from multicast_harness._internal.ingest.host_files import find_host_files
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.node_firewalls import FirewallFiles, SiteFirewalls
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.attachments import FrameTracer
+from multicast_harness._internal.site.cabling import Cabling
 from multicast_harness._internal.site.cluster import ClusterConfig, Program
 from multicast_harness._internal.site.descriptions import link_labels
 from multicast_harness._internal.site.host_files import HostFile
@@ -67,10 +68,14 @@ _OLD, _NEW = 0, 1
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Versions:
-    """The state of a site in each version, when all of its nodes run. ``assumptions`` lists the guesses."""
+    """The state of a site in each version, when all of its nodes run. ``assumptions`` lists the guesses.
+
+    ``cabling`` holds the evidence about the far ends of the switch ports in OLD.
+    """
 
     states: tuple[SiteState, ...]
     assumptions: tuple[Assumption, ...]
+    cabling: Cabling
 
 
 def resolve_versions(
@@ -78,13 +83,15 @@ def resolve_versions(
     fencing: str | None = None,
     flows: Sequence[NamedFlow] = (),
     ignored: Sequence[str] = (),
+    assumed: Mapping[Card, Cable | None] | None = None,
 ) -> Versions:
     """Return the state of each site. The first two sites are OLD and NEW, and further sites amend OLD.
 
-    The other parameters default to the site options of OLD. Raises NoClusterError and ArgumentError.
+    ``assumed`` replaces the guessed cables of some cards, as in ``Wiring``. The other parameters default to
+    the site options of OLD. Raises NoClusterError and ArgumentError.
     """
     options = sites[_OLD].options
-    resolver = _Resolver(sites, flows or tuple(map(parse_named_flow, options.flows)))
+    resolver = _Resolver(sites, flows or tuple(map(parse_named_flow, options.flows)), assumed or {})
     return resolver.resolve(fencing or options.fencing, frozenset(ignored or options.ignore_needs))
 
 
@@ -98,8 +105,10 @@ class _CabledSite:
 
 
 class _Resolver:
-    def __init__(self, sites: Sequence[Site], flows: Sequence[NamedFlow]) -> None:
-        self._sites, self._flows = sites, flows
+    def __init__(
+        self, sites: Sequence[Site], flows: Sequence[NamedFlow], assumed: Mapping[Card, Cable | None]
+    ) -> None:
+        self._sites, self._flows, self._assumed = sites, flows, assumed
         self._clusters = resolve_clusters(sites)
         self._old_site, self._old_cluster = sites[_OLD], self._clusters[_OLD]
         self._prefers_firewall_files = any(
@@ -129,7 +138,8 @@ class _Resolver:
 
         assumptions = list(policy_assumptions) if fencing is None else []
         assumptions += self._guesses(states[_NEW])
-        return Versions(states=tuple(states), assumptions=tuple(assumptions))
+        cabling = versions[_OLD].wiring.cabling
+        return Versions(states=tuple(states), assumptions=tuple(assumptions), cabling=cabling)
 
     def _setting(
         self,
@@ -170,7 +180,7 @@ class _Resolver:
         switches = self._switches(index)
         addresses = {name: node.address for name, node in cluster_nodes(self._clusters[index]).items()}
         previous_wiring = earlier[-1].wiring if earlier else None
-        wiring = Wiring(switches, self._neighbours(index), addresses, previous_wiring)
+        wiring = Wiring(switches, self._neighbours(index), addresses, previous_wiring, self._assumed)
         old_hosts = earlier[_OLD].hosts if earlier else {}
         hosts = self._connect_hosts(index, wiring, old_hosts)
         return _CabledSite(hosts=hosts, switches=switches, wiring=wiring)

@@ -14,7 +14,6 @@ from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.plan.types.fencing import FencingKind, FencingPolicy
 from multicast_harness._internal.site.corosync_keys import ChangeEffect, Trait, has_trait
-from multicast_harness._internal.text import abbreviate
 from multicast_harness._internal.workflows.change_check.check_result import CheckResult
 from multicast_harness._internal.workflows.change_check.cluster_check import change_effect
 from multicast_harness._internal.workflows.change_check.line_diff import (
@@ -30,8 +29,6 @@ from multicast_harness._internal.workflows.rehearsal.host_coverage import (
     runs_ignored_tree,
     unsupported_interfaces,
 )
-from multicast_harness._internal.workflows.rehearsal.network import uses_multicast
-from multicast_harness._internal.workflows.rehearsal.ordering.differences import switch_differs
 from multicast_harness._internal.workflows.rehearsal.ordering.steps import StepAction, StepTransition
 from multicast_harness._internal.workflows.rehearsal.ordering.transients import restarts_link
 from multicast_harness._internal.workflows.rehearsal.switch_coverage import Place, path_lines, traffic_lines
@@ -40,7 +37,6 @@ _FAILURE_SETTINGS = frozenset({ChangeEffect.FAILOVER, ChangeEffect.SHRINKING})
 """The settings that matter only when something fails, which a rehearsal does not show."""
 _DEVICE_KEYS = frozenset({"{", "model", "host", "port", "tls"})
 """The settings with which the nodes reach their quorum device."""
-_MAX_NAMED = 4
 _WHOLE_FILE = 0
 """The line number of a finding that concerns a whole file."""
 
@@ -259,41 +255,3 @@ def distrusted_device(old: SiteState, new: SiteState, source: str) -> Iterator[U
     if conflict:
         reason = f"unless its watchdog timeout has been raised, {conflict}"
         yield Unverified(file=source, reason=reason, code=AssumptionCode.FENCING_TIMEOUT)
-
-
-def guessed_ports(transitions: Sequence[StepTransition], source: str) -> Iterator[Unverified]:
-    """Yield a finding if the effect of a step depends on the nodes' ports, and these are guessed."""
-    for transition in transitions:
-        subject = _subject_that_depends_on_ports(transition)
-        cards = _cards_with_guessed_ports(transition)
-        if subject and cards:
-            reason = (
-                f"the effect of the steps for {subject} is uncertain, because the ports of "
-                f"{abbreviate(cards, _MAX_NAMED)} are unknown; describe the ports, or add a neighbour table"
-            )
-            yield Unverified(file=source, reason=reason)
-            return
-
-
-def _subject_that_depends_on_ports(transition: StepTransition) -> str:
-    """Return a switch that a step changes or turns off, or "multicast", or else an empty string."""
-    before, after, step = transition.before, transition.after, transition.step
-    for name in step.devices(StepAction.SWITCH):
-        if switch_differs(before, after, name):
-            return name
-    for name in step.devices(StepAction.POWER_OFF):
-        if name in before.switches:
-            return name
-    # With several switches, the ports also determine the path of the queries and reports.
-    if uses_multicast(after) and len(after.switches) > 1:
-        return "multicast"
-    return ""
-
-
-def _cards_with_guessed_ports(transition: StepTransition) -> list[str]:
-    ports = transition.before.switching.port_of | transition.after.switching.port_of
-    cards = []
-    for card, port in ports.items():
-        if port.is_guess and card.host in transition.before.setting.nodes:
-            cards.append(f"{card.host} {card.name}")
-    return cards

@@ -12,8 +12,8 @@ from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 from multicast_harness._internal.workflows.change_check.load_check import Loader, check_loading
 from multicast_harness._internal.workflows.change_check.needs_check import NeedOptions
 from multicast_harness._internal.workflows.change_check.report import ChangeReport
+from multicast_harness._internal.workflows.needs.cablings.search import Cablings
 from multicast_harness._internal.workflows.needs.state import SiteState
-from multicast_harness._internal.workflows.needs.versions import resolve_versions
 from multicast_harness._internal.workflows.rehearsal.coverage import without_applied
 from multicast_harness._internal.workflows.rehearsal.inputs import Rollout
 from multicast_harness._internal.workflows.tickets.check import Evaluate, TicketCheck
@@ -44,7 +44,7 @@ class EndStateCheck:
 
     def _compare_edited(self, old: Site, new: Site) -> CheckResult:
         """Compare the sites that the check of a ticket generates, whose lines have their own numbers."""
-        versions = resolve_versions((old, new), self.fencing, self.options.flows, self.options.ignored)
+        versions = Cablings((old, new), self.fencing, self.options.flows, self.options.ignored).versions
         return self._compare(old, new, versions.states)
 
     def _compare(self, old: Site, new: Site, states: Sequence[SiteState]) -> CheckResult:

@@ -19,6 +19,7 @@ from multicast_harness._internal.workflows.change_check.inputs.snapshot_files im
     parse_snapshots,
 )
 from multicast_harness._internal.workflows.change_check.needs_check import NeedOptions, cluster_file_name
+from multicast_harness._internal.workflows.needs.cablings.search import Cablings
 from multicast_harness._internal.workflows.needs.cluster_versions import NoClusterError
 from multicast_harness._internal.workflows.needs.running_state import (
     cards_without_carrier,
@@ -46,6 +47,7 @@ class Rollout:
     """
 
     inputs: RehearsalInputs
+    cablings: Cablings
     states: tuple[SiteState, ...]
     folders: Mapping[str, SiteState]
     parser: StepParser
@@ -92,10 +94,10 @@ class RehearsalInputs:
         sites += [site for _, site in self.edits]
         sites += [folder.site for folder in self.folders.values()]
         try:
-            versions = resolve_versions(sites, fencing, options.flows, options.ignored)
+            cablings = Cablings(sites, fencing, options.flows, options.ignored)
         except NoClusterError as error:
             raise InputFileError(f"{error}; mcast check-change can still compare the files") from error
-        versions = with_recorded_state(versions, self.old)
+        versions = with_recorded_state(cablings.versions, self.old)
 
         # The states have the order of the sites.
         old, new, *further = versions.states
@@ -105,12 +107,13 @@ class RehearsalInputs:
         parser = StepParser(old, new, folders)
         return Rollout(
             inputs=self,
+            cablings=cablings,
             states=versions.states,
             folders=folders,
             parser=parser,
             given=self._given_procedure(parser, edited),
             assumptions=versions.assumptions,
-            dependencies=LineDependencies(versions.states, sites),
+            dependencies=LineDependencies(versions.states, sites, cablings.possible_ports),
         )
 
     def _given_procedure(self, parser: StepParser, edited: Sequence[SiteState]) -> RolloutProcedure | None:

@@ -18,6 +18,7 @@ from multicast_harness._internal.site.cluster import Program
 from multicast_harness._internal.workflows.needs.assessment import NeedResult
 from multicast_harness._internal.workflows.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.needs.delivery import Health
+from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.rehearsal.given_steps import with_shared_copy
 from multicast_harness._internal.workflows.rehearsal.known_limits import load_assumptions
 from multicast_harness._internal.workflows.rehearsal.multicast_timers import MulticastTimers
@@ -195,7 +196,7 @@ class Rehearser:
             self._on_progress(f"searching for the way back from step {number}")
             way_back = find_rollback(self._parser, transition.after)
             round_trip = replace(way_back, transitions=(*transitions[:number], *way_back.transitions))
-            predicted[number] = self._predict(round_trip, is_rollback=True)
+            predicted[number] = self.predict(self._start, round_trip, is_rollback=True)
             with suppress(ScenarioError, HostError):  # _observe submits it again, and reports the error.
                 self._submit(predicted[number])
         observed = {}
@@ -250,21 +251,21 @@ class Rehearser:
         """Predict and run a procedure, unless the same steps have already been rehearsed."""
         key = _key(procedure)
         if key not in self._predictions:
-            self._predictions[key] = self._predict(procedure)
+            self._predictions[key] = self.predict(self._start, procedure)
         if key not in self._trials:
             is_first = not self._trials
             title = "the rollout" if is_first else procedure.title
             self._trials[key] = self._observe(self._predictions[key], title)
         return self._trials[key]
 
-    def _predict(self, procedure: RolloutProcedure, *, is_rollback: bool = False) -> ProcedureTrial:
+    def predict(
+        self, start: SiteState, procedure: RolloutProcedure, *, is_rollback: bool = False
+    ) -> ProcedureTrial:
         """Schedule the steps of a procedure, and return the model's results with the scenario for a lab."""
         transitions = with_undo_versions(procedure.transitions)
         later_states = [transition.after for transition in transitions]
-        network = RehearsalNetwork([self._start, *later_states])
-        slots = schedule(
-            self._start, transitions, MulticastTimers(network), ends_with_restarts=not is_rollback
-        )
+        network = RehearsalNetwork([start, *later_states])
+        slots = schedule(start, transitions, MulticastTimers(network), ends_with_restarts=not is_rollback)
         # The fencing software runs for the whole scenario or not at all.
         is_always_armed = all(slot.transition.after.can_fence for slot in slots)
         scenario = RehearsalScenario(slots, network, fences=self._can_fence and is_always_armed)

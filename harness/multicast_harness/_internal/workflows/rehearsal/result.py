@@ -92,6 +92,8 @@ class Rehearsal:
     assumptions: tuple[Assumption, ...]
     doubts: tuple[str, ...] = ()
     """Clauses that name the missing input, or the limits of the lab, on which a failure may depend."""
+    guessed_cabling: tuple[str, ...] = ()
+    """The lines that show the guessed cabling, if the result depends on it."""
 
     @cached_property
     def runbook(self) -> Runbook:
@@ -310,6 +312,8 @@ class Rehearsal:
             yield from runbook_text.overview_lines(runbook)
         yield from _listing("Not rehearsed:", self.open_doubts)
         yield from _listing("Accepted without a rehearsal:", self.accepted)
+        if self.guessed_cabling:
+            yield from ("", *self.guessed_cabling)
         yield ""
         yield "Needs before and after the rollout:"
         for title, before, after in self.need_states:
@@ -353,6 +357,7 @@ class Rehearsal:
             "notes": list(self.notes),
             "end_state": self.end_state.as_data(),
             "unapplied": [asdict(item) for item in self.unapplied],
+            "guessed_cabling": [line.strip() for line in self.guessed_cabling[1:]],
             "assumptions": [assumption.as_data() for assumption in self.assumptions],
             "next_steps": [step.as_data() for step in self.next_steps],
         }

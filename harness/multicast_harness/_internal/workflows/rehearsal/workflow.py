@@ -5,7 +5,7 @@ from __future__ import annotations
 import tempfile
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
@@ -15,11 +15,13 @@ from multicast_harness._internal.engine.runner.events import Event, Progress
 from multicast_harness._internal.errors import ExitCode, HarnessError, HostError
 from multicast_harness._internal.ingest.node_firewalls.loading import HIDDEN_PAYLOAD
 from multicast_harness._internal.workflows.change_check.line_diff import Unverified
+from multicast_harness._internal.workflows.change_check.needs_check import CablingQuestion
 from multicast_harness._internal.workflows.change_check.report import ChangeReport
+from multicast_harness._internal.workflows.needs.cablings.doubts import CablingDoubt
 from multicast_harness._internal.workflows.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.needs.state import SiteState
-from multicast_harness._internal.workflows.rehearsal import coverage
+from multicast_harness._internal.workflows.rehearsal import coverage, other_cablings
 from multicast_harness._internal.workflows.rehearsal.inputs import Rollout
 from multicast_harness._internal.workflows.rehearsal.lab_daemon import describe_missing_ring
 from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of
@@ -55,6 +57,8 @@ class RehearsalRequest:
     rollback: bool = False
     lab: bool = True
     within_s: float | None = None
+    cabling_doubt: CablingDoubt | None = None
+    """The question about the cabling on which the prediction depends. ``run_rehearsal`` sets it."""
 
 
 def run_rehearsal(
@@ -72,15 +76,10 @@ def run_rehearsal(
     lab = _choose_lab(request)
     progress = _ProgressReporter(on_progress)
     why_derived = _why_fencing_is_derived(rollout.parser.old, lab.backend)
-    rehearser = Rehearser(
-        rollout.parser,
-        rollout.given,
-        can_fence=not why_derived,
-        accepts_degraded=request.end_state.accepts_degraded,
-        on_progress=progress.announce,
-    )
     is_sound = request.end_state.exit_code is not ExitCode.FAILED
-    predicted = rehearser.run(is_end_state_sound=is_sound)
+    request, rehearser, predicted = _predict(request, progress.announce, can_fence=not why_derived)
+    if lab.backend and request.cabling_doubt is not None and request.cabling_doubt.harmless is not None:
+        lab = _LabChoice(obstacles=(_only_predicted("a lab would test only one of the possible sites"),))
     if not lab.backend:
         if request.rollback:
             predicted.rollbacks = rehearser.rehearse_rollbacks(predicted.recommended)
@@ -100,6 +99,14 @@ def run_rehearsal(
         ):
             rehearser.use_labs(runs)
             outcome = rehearser.run(is_end_state_sound=is_sound)
+            if (
+                request.cabling_doubt is None
+                and outcome.recommended.procedure is not predicted.recommended.procedure
+            ):
+                # The lab has rejected the predicted procedure, and another one may use other ports.
+                trial = rehearser.predict(request.rollout.parser.old, outcome.recommended.procedure)
+                doubt = other_cablings.find_doubt(request.rollout, trial, rehearser.predict)
+                request = replace(request, cabling_doubt=doubt)
             if request.rollback:
                 outcome.rollbacks = rehearser.rehearse_rollbacks(outcome.recommended)
     except (KeyboardInterrupt, HarnessError) as error:
@@ -108,6 +115,38 @@ def run_rehearsal(
         on_incomplete(_result(request, outcome, [_describe_abort(outcome, error)], why_derived))
         raise
     return _result(request, outcome, [], why_derived)
+
+
+def _predict(
+    request: RehearsalRequest, on_progress: Callable[[str], None], *, can_fence: bool
+) -> tuple[RehearsalRequest, Rehearser, RehearsalOutcome]:
+    """Predict a rollout, and add the doubt about its cabling to the request.
+
+    A guess must not fail a rollout, so a cabling with which the steps are safe replaces the guessed one.
+    """
+    is_sound = request.end_state.exit_code is not ExitCode.FAILED
+
+    def predict(rollout: Rollout) -> tuple[Rehearser, RehearsalOutcome]:
+        rehearser = Rehearser(
+            rollout.parser,
+            rollout.given,
+            can_fence=can_fence,
+            accepts_degraded=request.end_state.accepts_degraded,
+            on_progress=on_progress,
+        )
+        return rehearser, rehearser.run(is_end_state_sound=is_sound)
+
+    rollout = request.rollout
+    rehearser, outcome = predict(rollout)
+    if not is_sound:
+        return request, rehearser, outcome
+    doubt = other_cablings.find_doubt(rollout, outcome.main, rehearser.predict)
+    if doubt is not None and doubt.harmless is not None:
+        rollout = other_cablings.with_cabling(rollout, doubt.harmless)
+        rehearser, outcome = predict(rollout)
+    elif outcome.offered is not None:
+        doubt = other_cablings.find_doubt(rollout, outcome.offered, rehearser.predict)
+    return replace(request, rollout=rollout, cabling_doubt=doubt), rehearser, outcome
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -183,6 +222,11 @@ def _result(
         *request.end_state.unverified,
         *step_dependencies(rollout, trial, request.end_state),
     )
+    doubt = request.cabling_doubt
+    if doubt is not None:
+        # The question about the steps replaces that about the new state.
+        others = [finding for finding in unapplied if not isinstance(finding, CablingQuestion)]
+        unapplied = (CablingQuestion.of(doubt, rollout.source), *others)
     doubts = list(_doubts(outcome.main))
     mismatches = compare_start(trial, rollout.inputs.old)
     if mismatches:
@@ -196,6 +240,7 @@ def _result(
         end_state=request.end_state,
         unapplied=tuple(dict.fromkeys(unapplied)),
         doubts=tuple(doubts),
+        guessed_cabling=() if doubt is None else tuple(doubt.table_lines()),
         assumptions=tuple(dict.fromkeys((*mismatches, *_assumptions(request, trial, why_derived)))),
     )
     return rehearsal.with_obstacles()
@@ -236,7 +281,6 @@ def _unapplied(outcome: RehearsalOutcome, parser: StepParser, source: str) -> It
     yield from _unknown_needs(main)
     yield from coverage.blocking_bridges(transitions)
     yield from coverage.distrusted_device(parser.old, parser.new, source)
-    yield from coverage.guessed_ports(transitions, source)
     yield from coverage.unrelated_hosts(transitions, (parser.old, parser.new))
 
 

@@ -6,7 +6,7 @@ import csv
 import io
 import json
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from multicast_harness._internal.ingest.draft.evidence import Evidence
@@ -83,6 +83,15 @@ def _problem(status: str, ends: list[_Termination]) -> str:
     if any(end.kind not in {"", "interface", "dcim.interface"} for end in ends):
         return "the cable is ignored because a termination is not known to be an interface"
     return ""
+
+
+def format_cables(cables: Iterable[tuple[str, str, str, str]]) -> list[str]:
+    """Return the lines of a cable list as CSV, given the device and the port at both ends of each cable."""
+    text = io.StringIO()
+    writer = csv.writer(text, lineterminator="\n")
+    writer.writerow(("Device A", "Termination A", "Device B", "Termination B"))
+    writer.writerows(cables)
+    return text.getvalue().splitlines()
 
 
 def with_commas(text: str) -> str:

@@ -86,7 +86,7 @@ class _Builder:
         # Two cards can claim one port, for example after a card has been renamed. The card in use gets it.
         for card in sorted(layout.cables, key=lambda card: card not in layout.uplinks):
             self._connect_card(card, layout.cables[card])
-        self._transcribe(links)
+        self._transcribe([link for link in links if STAND_IN not in link.between])
         if STAND_IN in self._matching_ports:
             network.switches[STAND_IN] = stand_in_switch(layout.vlans)
         for switch, ports in self._matching_ports.items():

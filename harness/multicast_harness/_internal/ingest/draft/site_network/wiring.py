@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from ipaddress import IPv4Interface, IPv4Network, IPv6Interface, IPv6Network
 from typing import NamedTuple
 
@@ -54,13 +54,15 @@ class Card(NamedTuple):
 class Cable:
     """The far end of a card's cable.
 
-    Without ``port``, it is a matching port whose native VLAN is ``vlan``.
+    Without ``port``, it is a matching port whose native VLAN is ``vlan``. With ``follows_host``, that
+    port is reconfigured to tag this VLAN whenever the host does.
     """
 
     switch: str
     port: str = ""
     vlan: int = DEFAULT_VLAN
     is_guess: bool = False
+    follows_host: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,7 +86,11 @@ def lag_bundling(port: Port) -> Bundling:
 
 
 class Wiring:
-    """The cables of one version of a site. The cables of ``earlier`` stay unless this version moves them."""
+    """The cables of one version of a site. The cables of ``earlier`` stay unless this version moves them.
+
+    ``assumed`` replaces the guesses for some cards. None stands for a matching port, and a cable to the
+    stand-in switch for a port on a switch that is not in the input.
+    """
 
     def __init__(
         self,
@@ -92,14 +98,21 @@ class Wiring:
         neighbours: Sequence[Neighbour],
         nodes: Mapping[str, str],
         earlier: Wiring | None,
+        assumed: Mapping[Card, Cable | None] | None = None,
     ) -> None:
         devices = {name: switch.device for name, switch in switches.items()}
         self._switches, self._nodes = switches, nodes
-        self._cabling = Cabling(devices, discover_links(devices, neighbours, nodes))
+        self.cabling = Cabling(devices, discover_links(devices, neighbours, nodes))
         self._earlier = earlier
         self._sightings = {(seen.name, seen.port) for seen in neighbours}
         self.cables: dict[Card, Cable] = dict(earlier.cables) if earlier else {}
-        self.mlag_peers: dict[str, str] = (earlier.mlag_peers if earlier else {}) | mlag_peers(self._cabling)
+        self._assumed = assumed or {}
+        for card, cable in self._assumed.items():
+            if cable is not None and cable.port:
+                self.cables.setdefault(card, cable)
+        self._feeders: set[str] = set(earlier._feeders) if earlier else set()
+        """The switches that have a subnet in common with the stand-in switch, and so a link to it."""
+        self.mlag_peers: dict[str, str] = (earlier.mlag_peers if earlier else {}) | mlag_peers(self.cabling)
         self._places: dict[Subnet, tuple[str, int]] = dict(earlier._places) if earlier else {}
         """The switch and the VLAN of each subnet."""
         self._tentative: set[Subnet] = set()
@@ -138,12 +151,21 @@ class Wiring:
         """Give a matching port to each card that has no cable."""
         for host in sorted(hosts, key=self._lacks_ring_address):
             for uplink in host.uplinks.values():
-                addresses = list(_tagged_addresses(host, uplink))
+                addresses = list(tagged_addresses(host, uplink))
                 if self._lacks_ring_address(host) and len(host.addresses) == 1:
                     # The node's only address is mistyped, but its cable leads to the other nodes.
                     addresses = [(tag, IPv4Interface(self._nodes[host.name])) for tag, _ in addresses]
                 for card in self._loose_cards(host, uplink):
-                    self.cables[card] = self._matching_port(addresses)
+                    self._connect_unknown(card, addresses)
+
+    def _connect_unknown(self, card: Card, addresses: Sequence[_TaggedAddress]) -> None:
+        """Give a card a matching port, which is on the stand-in switch if the card's switch is missing."""
+        cable, assumed = self._matching_port(addresses), self._assumed.get(card)
+        if assumed is not None:
+            if cable.switch != STAND_IN:
+                self._feeders.add(cable.switch)
+            cable = replace(assumed, vlan=cable.vlan)
+        self.cables[card] = cable
 
     def _lacks_ring_address(self, host: Host) -> bool:
         address = parse_ipv4(self._nodes.get(host.name, ""))
@@ -171,7 +193,9 @@ class Wiring:
         vlans = {self._vlan_of(0, address) for address in addresses.values()}
         for name, address in addresses.items():
             card = Card(names[0], name)
-            if card not in self._stand_ins:
+            if card not in self._stand_ins and card in self._assumed:
+                self._connect_assumed_stand_in(card, address)
+            elif card not in self._stand_ins:
                 request = PortRequest(names=words[name], other_names=frozenset().union(*words.values()))
                 selection = self._select_for_stand_in(request, candidates, self._vlan_of(0, address), vlans)
                 self._stand_ins[card] = self._stand_in_uplink(card, address, selection, uplinks)
@@ -181,9 +205,11 @@ class Wiring:
 
     def switch_links(self) -> tuple[SwitchLink, ...]:
         """Return the cables between the switches. Call this after all hosts have been connected."""
-        paired = SwitchCables(self._cabling, None, (), self._taken)
+        paired = SwitchCables(self.cabling, None, (), self._taken)
         links = [SwitchLink(cable.ends) for cable in paired.cables]
         links += (SwitchLink(link.ends, is_guess=True) for link in paired.links() if not link.why)
+        for switch in sorted(self._feeders):
+            links.append(SwitchLink(((switch, ""), (STAND_IN, "")), is_guess=True))
         if self._earlier is None:
             return tuple(links)
         # A cable stays in place when its description is removed.
@@ -198,7 +224,7 @@ class Wiring:
 
     def has_ports(self, host: str) -> bool:
         """Return whether any switch port is known to lead to a host."""
-        return bool(self._cabling.candidates([host]))
+        return bool(self.cabling.candidates([host]))
 
     def place_of(self, subnet: Subnet) -> tuple[str, int] | None:
         """Return the switch and the VLAN of a subnet, or None if they are unknown."""
@@ -212,7 +238,7 @@ class Wiring:
 
     def _candidates(self, names: Sequence[str]) -> list[Candidate]:
         """Return the ports and LAGs that may lead to a host, if the configurations define their links."""
-        found = self._cabling.candidates(names)
+        found = self.cabling.candidates(names)
         return [each for each in found if each.port is not None or (each.lag and each.lag.members)]
 
     def _connect_named_cards(self, host: Host, candidates: Sequence[Candidate]) -> None:
@@ -237,12 +263,12 @@ class Wiring:
         subnet = address.network
         if subnet in self._places:
             return
-        choice = vlan_by_address(self._cabling.devices, (), {"": str(address.ip)})
+        choice = vlan_by_address(self.cabling.devices, (), {"": str(address.ip)})
         if choice is None and not tag and is_only_link:
             taken = {vlan for _, vlan in self._places.values()}
             for host in hosts:
                 taken.update(vlan for other, (_, vlan) in self._places_of_ports(host) if other != subnet)
-            choice = choose_vlan(self._cabling, (), self._nodes, taken)
+            choice = choose_vlan(self.cabling, (), self._nodes, taken)
             if choice.is_guess or choice.vlan in taken:
                 return
         vlan = tag if choice is None else choice.vlan or DEFAULT_VLAN
@@ -268,7 +294,7 @@ class Wiring:
         needs_name: bool,
     ) -> None:
         """Connect the remaining cards of an uplink to the ports that fit best."""
-        loose = self._loose_cards(host, uplink)
+        loose = [card for card in self._loose_cards(host, uplink) if card not in self._assumed]
         if not loose:
             return
         others = set(host.tracer.interfaces)
@@ -282,7 +308,7 @@ class Wiring:
         )
         free = self._free(candidates)
         free = request.named_ports(free) if needs_name else request.plausible_ports(free)
-        vlans = {self._vlan_of(*entry) for entry in _tagged_addresses(host, uplink)} - {None}
+        vlans = {self._vlan_of(*entry) for entry in tagged_addresses(host, uplink)} - {None}
         selection = select_ports(
             request,
             free,
@@ -315,13 +341,13 @@ class Wiring:
             cable = self.cables.get(Card(host.name, uplink.cards[0]))
             if cable is not None and cable.port and cable.switch in self._switches:
                 untagged = untagged_vlan(self._switches[cable.switch].group(cable.port))
-                for tag, address in _tagged_addresses(host, uplink):
+                for tag, address in tagged_addresses(host, uplink):
                     if vlan := tag or untagged:
                         yield address.network, (cable.switch, vlan)
 
     def _has_place(self, host: Host, uplink: Uplink) -> bool:
         """Return whether the VLAN of any address above an uplink is known."""
-        return any(self._vlan_of(*entry) for entry in _tagged_addresses(host, uplink))
+        return any(self._vlan_of(*entry) for entry in tagged_addresses(host, uplink))
 
     def _vlan_of(self, tag: int, address: _Interface) -> int | None:
         return tag or self._places.get(address.network, ("", None))[1]
@@ -374,6 +400,16 @@ class Wiring:
         lost = self._earlier._sightings - self._sightings if self._earlier else set()
         return any(match_device_name(name, [host]) for name, _ in lost)
 
+    def _connect_assumed_stand_in(self, card: Card, address: _Interface) -> None:
+        """Connect a single card without a tag to the port that is assumed for it."""
+        cable = self.cables.get(card)
+        if cable is None:
+            self._connect_unknown(card, [(0, address)])
+        else:
+            vlan = untagged_vlan(self._switches[cable.switch].group(cable.port))
+            self._places.setdefault(address.network, (cable.switch, vlan or DEFAULT_VLAN))
+        self._stand_ins[card] = Uplink(name=card.name, cards=(card.name,)), 0
+
     def _select_for_stand_in(
         self,
         request: PortRequest,
@@ -424,14 +460,14 @@ class Wiring:
 def _names_of(host: Host, uplink: Uplink, labels: Mapping[Address, Sequence[str]]) -> frozenset[str]:
     """Return the words by which a description may refer to an uplink."""
     names = set(uplink.cards)
-    for _, address in _tagged_addresses(host, uplink):
+    for _, address in tagged_addresses(host, uplink):
         names.update([str(address.ip)], labels.get(address.ip, ()))
     for ways in host.exits.values():
         names.update(name for way in ways if way.uplink == uplink for name in way.layers)
     return frozenset(names)
 
 
-def _tagged_addresses(host: Host, uplink: Uplink) -> Iterator[_TaggedAddress]:
+def tagged_addresses(host: Host, uplink: Uplink) -> Iterator[_TaggedAddress]:
     """Yield the addresses above an uplink, each with its outer VLAN tag or 0."""
     for own in host.addresses:
         for way in host.exits[own.interface]:

@@ -1,0 +1,40 @@
+"""Combine the findings about the changed lines with those about the needs of the cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.workflows.change_check.deliberate_moves import DeliberateMoves, Finding
+from multicast_harness._internal.workflows.change_check.dependencies import LineDependencies
+from multicast_harness._internal.workflows.change_check.line_diff import SettingChange
+from multicast_harness._internal.workflows.change_check.needs_check import NeedOptions, NeedsCheck
+from multicast_harness._internal.workflows.change_check.pairing import DevicePair
+from multicast_harness._internal.workflows.needs.start_comparison import start_mismatches
+
+
+def revise_with_needs(
+    findings: Sequence[Finding],
+    needs: NeedsCheck,
+    sites: tuple[Site, Site],
+    hosts: Sequence[DevicePair],
+    options: NeedOptions,
+) -> list[Finding]:
+    """Return the findings without the losses that the needs show to be deliberate, and with their doubts.
+
+    ``sites`` holds OLD and NEW, and ``hosts`` the two versions of each file that does not configure a switch.
+    """
+    cluster_changes: list[SettingChange] = []
+    for pair in hosts:
+        if pair.new.device.cluster:
+            cluster_changes += pair.changes
+    revised = list(DeliberateMoves(needs, cluster_changes).revise(findings))
+    revised += list(needs.uncertain_needs(revised))
+    revised += needs.tracking_assumptions()
+    dependencies = LineDependencies((needs.old, needs.new), sites, needs.cablings.possible_ports)
+    revised += dependencies.doubts([needs.new])
+    if options.checks_order:
+        old_site, _ = sites
+        revised += needs.precautions()
+        revised += start_mismatches(needs.before, old_site, keeps_connections=needs.comparison.keeps_quorum)
+    return revised

@@ -1,0 +1,75 @@
+"""Find the guess about snooping that keeps the multicast of OLD from working in the model."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.engine.runner.sensitivity import unknown_of
+from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
+from multicast_harness._internal.ingest.draft.vlan_selection import configured_vlans
+from multicast_harness._internal.workflows.needs.catalogue import corosync_needs
+from multicast_harness._internal.workflows.needs.delivery import Health
+from multicast_harness._internal.workflows.needs.multicast import MulticastDelivery
+from multicast_harness._internal.workflows.needs.state import SiteState
+from multicast_harness._internal.workflows.needs.unknown_queriers import describe_unknown_querier
+
+_COLLECT = " (or, if the cluster does not work, add the archives of its nodes)"
+
+
+class SnoopingQuestion(NamedTuple):
+    """A guess that may be the only reason why OLD loses multicast, and the step that settles it."""
+
+    text: str
+    remedy: str
+    code: AssumptionCode
+
+
+def question_about_snooping(states: Sequence[SiteState]) -> SnoopingQuestion | None:
+    """Return a question if a missing querier or an unverified default may break OLD.
+
+    ``states`` begins with OLD. Return None if no such guess explains the loss of its multicast.
+    """
+    old = states[0]
+    connections = []
+    for need in corosync_needs(old):
+        connections += [connection for connection in need.connections if connection.group is not None]
+    delivery = MulticastDelivery(old)
+    lost = [connection for connection in connections if delivery.outcome(connection).health is Health.BROKEN]
+    if not lost:
+        return None
+    members = {}
+    for connection in connections:
+        if address := old.hosts[connection.receiver].find(connection.destination):
+            members[connection.receiver] = address
+    if hint := describe_unknown_querier(old, members):
+        text = f"the cluster needs a querier, and the input has none: {hint}"
+        return SnoopingQuestion(
+            text, f"add the configuration of the querier{_COLLECT}", AssumptionCode.QUERIER
+        )
+
+    # A user who configures a querier has seen that the switches do not flood without one.
+    if any(_queriers(state) != _queriers(old) for state in states):
+        return None
+    default = delivery.deciding_default(lost[0])
+    if default is None:
+        return None
+    profile, setting = unknown_of(default)
+    return SnoopingQuestion(
+        f"the cluster works today only if the unverified default {setting} of {profile} is wrong",
+        f"measure the switch with mcast calibrate, and add --profile{_COLLECT}",
+        AssumptionCode.PROFILE_VALUE,
+    )
+
+
+def _queriers(state: SiteState) -> set[tuple[str, object]]:
+    """Return the devices that have a querier, each with its VLAN or bridge."""
+    queriers: set[tuple[str, object]] = set()
+    for name, switch in state.switches.items():
+        for vlan in configured_vlans(switch.device):
+            if vlan_settings(switch.device, vlan).get("querier"):
+                queriers.add((name, vlan))
+    for name, host in state.hosts.items():
+        queriers.update((name, bridge) for bridge in host.querier_bridges)
+    return queriers

@@ -1,0 +1,33 @@
+"""Missing descriptions or a missing switch never make a safe change fail, or hide a harmful one."""
+
+import pytest
+
+from benchmarks.accuracy.missing_input import COMMANDS, RIGHT, WRONG, generate, run_trial
+from benchmarks.agreement.command_agreement_cases.files import NAMES
+
+SEEDS = range(84)
+QUICK_SEEDS = (6, 7)
+KNOWN_FALSE_ALARMS = {83: "a bridge that drops guest VLANs fails unless its port is known to lack them"}
+
+
+def marks_of(seed):
+    marks = [] if seed in QUICK_SEEDS else [pytest.mark.slow]
+    if seed in KNOWN_FALSE_ALARMS:
+        marks.append(pytest.mark.xfail(reason=KNOWN_FALSE_ALARMS[seed], strict=True))
+    return marks
+
+
+def test_seeds_cover_all_layouts_with_safe_and_harmful_changes():
+    trials = [generate(seed) for seed in SEEDS]
+
+    assert len({(trial.case.layout, trial.case.expected) for trial in trials}) == 2 * len(NAMES)
+
+
+@pytest.mark.parametrize("command", COMMANDS)
+@pytest.mark.parametrize("seed", [pytest.param(seed, marks=marks_of(seed)) for seed in SEEDS])
+def test_missing_input_causes_no_wrong_verdict(seed, command, tmp_path):
+    grade, verdict = run_trial(generate(seed), command, tmp_path)
+
+    assert grade != WRONG, verdict
+    if seed in QUICK_SEEDS:
+        assert grade == RIGHT, verdict
