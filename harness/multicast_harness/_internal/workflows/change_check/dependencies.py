@@ -46,7 +46,7 @@ class LineDependencies:
     """Relates the ignored lines of a site to the states that a change leads through.
 
     ``versions`` begins with the state of OLD. ``sites`` holds the files from which the versions were read.
-    ``possible_ports`` holds the switch and the name of each port to which a card with a guessed cable may lead.
+    ``possible_ports`` holds the ports to which each card with a guessed cable may lead.
     """
 
     def __init__(
