@@ -7,14 +7,10 @@ from benchmarks.agreement.command_agreement_cases.files import NAMES
 
 SEEDS = range(84)
 QUICK_SEEDS = (6, 7)
-KNOWN_FALSE_ALARMS = {83: "a bridge that drops guest VLANs fails unless its port is known to lack them"}
 
 
 def marks_of(seed):
-    marks = [] if seed in QUICK_SEEDS else [pytest.mark.slow]
-    if seed in KNOWN_FALSE_ALARMS:
-        marks.append(pytest.mark.xfail(reason=KNOWN_FALSE_ALARMS[seed], strict=True))
-    return marks
+    return [] if seed in QUICK_SEEDS else [pytest.mark.slow]
 
 
 def test_seeds_cover_all_layouts_with_safe_and_harmful_changes():

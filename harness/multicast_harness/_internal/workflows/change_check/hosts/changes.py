@@ -161,7 +161,8 @@ def _surroundings(
         packet_sizes += [switch.max_packet_size(port) for port in switch.ports.values()]
 
     # Without switches or a cluster configuration, the simulated network is invented.
-    is_real = bool(switches) or any(other.old.device.cluster for other in pairs)
+    has_cluster = any(other.old.device.cluster for other in pairs)
+    is_real = bool(switches) or has_cluster
     simulated_bridges: set[str] = set()
     if is_real and inventory.cluster_uses_multicast:
         simulated_bridges = _cluster_bridges(pair.old, inventory)
@@ -175,6 +176,7 @@ def _surroundings(
         carried_vlans=ports.carried_vlans,
         disabled_cards=ports.disabled_cards,
         port_delays_s=ports.port_delays_s,
+        has_cluster=has_cluster,
     )
 
 

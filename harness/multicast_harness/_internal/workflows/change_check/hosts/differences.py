@@ -63,6 +63,12 @@ class Surroundings:
     """The time for which the switch port of each card blocks after link-up, if that port is known."""
     matched_bonds: Collection[str] = ()
     """The bonds whose switch ports form a matching LAG after the change."""
+    has_cluster: bool = False
+    """Whether the input describes a cluster, so that it should also show the switch ports of the host."""
+
+    def lacks_port(self, attachment: Attachment) -> bool:
+        """Return whether the input of a cluster does not show the switch port of an attachment."""
+        return self.has_cluster and attachment.port not in self.carried_vlans
 
     def carries(self, attachment: Attachment) -> bool:
         """Return whether the switch may accept the frames of an attachment."""

@@ -58,6 +58,10 @@ _MAX_MTU = 65535
 _MAX_USUAL_MTU = 10_000
 _DIVERTED = "is assumed to have no guests, because a new VLAN interface on its uplink takes these frames"
 _NOT_CARRIED = "is assumed to need no uplink, because its switch port does not carry these VLANs"
+_MAY_BE_CARRIED = (
+    "loses its uplink, which matters if its unknown switch port carries these VLANs; add the switch's "
+    "configuration, and describe the port"
+)
 _LARGER_SUBNET = "gets a larger subnet, which is assumed to contain no routed host"
 _MIN_WILDCARD_VLANS = 3000
 _OF_GUESTS = frozenset({"software", "snooping", "filters_vlans", "bridge_mtu"})
@@ -329,6 +333,8 @@ class HostComparison:
             is_diverted = before.issubset(self._undiverted.from_guest(new_name, tags))
             if is_diverted and not self._shows_guests(name, vlans):
                 return [(Severity.ASSUMED, _DIVERTED)]
+            if all(map(self._site.lacks_port, before)) and not self._shows_guests(name, vlans):
+                return [(Severity.UNVERIFIED, _MAY_BE_CARRIED)]
         self._record_used_layers(before, after)
         return list(self._compare_attachments(before, after, names_tags=not tags))
 
