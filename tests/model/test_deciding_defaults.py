@@ -53,13 +53,6 @@ DECIDED_BY = {
     "membership_interval": ("snooping: on, querier: off, newest_version: 3, unregistered: drop", DELIVERED),
 }
 """For each deciding default, the switch settings, expectation and receivers that leave the verdict to it."""
-PRUNED = "{load: non-members, from: 300s, until: 600s, at_most: 0%}"
-DECIDED_WITH_QUERIER_BY = {
-    "snooping": (f"{QUERIER}, unregistered: drop", PRUNED),
-    "querier": ("snooping: on, address: 10.77.0.250, unregistered: drop", PRUNED),
-    "membership_interval": (f"snooping: on, {QUERIER.replace('30s', '200s')}, unregistered: drop", DELIVERED),
-}
-"""The replacements for a platform that floods without a querier, where these defaults then have no effect."""
 DECIDING_VALUES = [(name, setting) for name in VENDOR_PROFILES for setting in DECIDED_BY]
 
 ARUBA = """\
@@ -123,10 +116,7 @@ def test_verified_default_cites_a_source_from_the_profiles_own_vendor(name: str,
 def test_unverified_default_is_reported_with_an_alternative_that_reverses_the_verdict(
     name: str, setting: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    cases = dict(DECIDED_BY)
-    if profiles.load(name).value_of("flood_until") != "never":
-        cases |= DECIDED_WITH_QUERIER_BY
-    file = _write_scenario(tmp_path, name, *cases[setting])
+    file = _write_scenario(tmp_path, name, *DECIDED_BY[setting])
     code = execute(["predict", "--strict", "--json", file])
     assumptions = json.loads(capsys.readouterr().out)["assumptions"]
     assert code in {ExitCode.FAILED, ExitCode.UNVERIFIED}
@@ -145,7 +135,8 @@ def test_expected_loss_under_an_explicit_unregistered_rule_is_unverified(
     lost = "{deliver: data, from: 300s, until: 400s, result: none}"
     file = _write_scenario(tmp_path, "cisco-nxos", settings, lost)
     assert execute(["predict", "--strict", "--json", file]) == ExitCode.UNVERIFIED
-    assert _reversing_settings(json.loads(capsys.readouterr().out)["assumptions"]) == ["flood_until"]
+    assumptions = json.loads(capsys.readouterr().out)["assumptions"]
+    assert [found["code"] for found in assumptions] == ["multicast-setting"]
 
 
 @pytest.mark.parametrize(

@@ -140,7 +140,7 @@ def test_check_change_shows_an_old_fault_and_does_not_pass_a_new_one(tmp_path, c
 @pytest.mark.parametrize(
     ("command", "old", "new"),
     [
-        (HOSTS, "10.0.0.2 n2\n", "10.0.0.2 n2\n10.0.0.9 backup\n"),
+        (HOSTS, "10.0.0.2 n2\n10.0.0.8 backup\n", "10.0.0.2 n2\n10.0.0.9 backup\n"),
         (SYSCTL, "net.bridge.bridge-nf-call-iptables = 0\n", "net.bridge.bridge-nf-call-iptables = 1\n"),
         (
             SYSCTL,

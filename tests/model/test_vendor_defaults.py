@@ -69,20 +69,19 @@ def test_a_pass_that_depends_on_flooding_names_the_default(outcome):
 
 
 @pytest.mark.parametrize(
-    ("profile", "status", "reported"),
+    ("profile", "is_reported"),
     [
-        ("juniper-ex", Status.FAILED, {"flood_until"}),
-        ("cisco-catalyst", Status.PASSED, {"flood_until"}),
-        ("mikrotik", Status.PASSED, set()),
-        ("class-a", Status.FAILED, set()),
+        ("juniper-ex", True),
+        ("cisco-catalyst", True),
+        ("mikrotik", True),
+        ("comware", False),
+        ("class-a", False),
     ],
 )
-def test_explicit_unregistered_rule_keeps_a_platforms_flooding_without_a_querier(
-    outcome, profile, status, reported
-):
+def test_explicit_unregistered_rule_is_reported_if_the_platform_may_flood(outcome, profile, is_reported):
     found = outcome(profile=profile, switch=", snooping: on, unregistered: drop, membership_interval: 260s")
-    assert found.status is status
-    assert settings(found) & {"flood_until"} == reported
+    assert found.status is Status.FAILED
+    assert (AssumptionCode.MULTICAST_SETTING in {entry.code for entry in found.assumptions}) == is_reported
 
 
 @pytest.mark.parametrize(
@@ -109,7 +108,7 @@ def test_aos_cx_flooding_of_ttl_1_is_reported_if_the_switch_withheld_such_traffi
     [
         {"switch": ", querier: on"},
         {"switch": ", snooping: off"},
-        {"switch": ", unregistered: router-ports, membership_interval: 400s"},
+        {"switch": ", unregistered: flood, membership_interval: 260s"},
         {"until": "100s"},
         {"group": "224.0.0.200"},
         {"profile": "class-c"},
@@ -143,7 +142,8 @@ def test_a_users_profile_is_reported_with_its_own_file(outcome, tmp_path):
 
 def test_every_profile_setting_has_a_rule():
     rules = {*vendor_defaults._ALWAYS_ACTIVE, *vendor_defaults._WHILE_SNOOPING}
-    assert rules == {"floods_ttl_1", *SETTINGS, *(f"querier_defaults.{key}" for key in QUERIER)}
+    limits = {"floods_ttl_1", "explicit_unregistered"}
+    assert rules == {*limits, *SETTINGS, *(f"querier_defaults.{key}" for key in QUERIER)}
 
 
 TWO_SWITCHES = """\

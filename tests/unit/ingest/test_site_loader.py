@@ -103,7 +103,7 @@ def test_fault_in_command_output_is_seen_by_every_command(site, name):
     imported = import_configurations([folder]).scenario.assumptions
     assert [entry.file for entry in imported if entry.kind == "observed-fault"] == [f"{folder}/{name}"]
     checked = check_change(folder, folder).result.assumptions
-    assert [entry.file for entry in checked if entry.kind == "observed-fault"] == [f"{folder}/{name}"]
+    assert [entry.file for entry in checked if entry.code == "node-fault"] == [f"{folder}/{name}"]
     assert diagnose_case(folder, within_s=0).simulation.reproduction.observed
 
 

@@ -50,6 +50,7 @@ _TOPICS = {
 _TOPIC_OF = {setting: topic for topic, settings in _TOPICS.items() for setting in settings}
 _QUERIER = "querier_defaults."
 _TIMEOUTS = ("membership_interval", "router_port_interval")
+_EXPLICIT_RULE = "explicit_unregistered"
 _FLOODS_TTL_1 = "aruba-cx"
 
 
@@ -77,6 +78,8 @@ def unverified_defaults(
         candidates = _shipped_candidates(switch.profile) if own is None else _candidates(own)
         for dialect in switch.behaviour if candidates else ():
             overridden = _overridden(entry, switch, dialect)
+            if "unregistered" not in overridden:
+                overridden.add(_EXPLICIT_RULE)
             for setting, assumption in candidates:
                 if setting not in overridden:
                     users.setdefault((assumption, setting, dialect), []).append(switch.name)
@@ -119,6 +122,7 @@ def _candidates(profile: Profile) -> tuple[tuple[str, Assumption], ...]:
         if origin.setting in _TIMEOUTS and isinstance(value, float):
             parameters["timeout_s"] = f"{value:g}"
         found.append((origin.setting, assumption.with_parameters(**parameters)))
+    found += _explicit_rule(profile)
     if _FLOODS_TTL_1 in (profile.name, profile.platform, *profile.bases()):
         reason = (
             f"{profile.name} is assumed to snoop IPv4 multicast with a TTL of 1, but the AOS-CX 10.06 "
@@ -127,6 +131,20 @@ def _candidates(profile: Profile) -> tuple[tuple[str, Assumption], ...]:
         file = f"profiles/{_FLOODS_TTL_1}.yaml"
         found.append(("floods_ttl_1", AssumptionCode.MULTICAST_SETTING.assumption(file=file, reason=reason)))
     return tuple(found)
+
+
+def _explicit_rule(profile: Profile) -> Iterator[tuple[str, Assumption]]:
+    """Yield the assumption of an explicit ``unregistered``, unless the platform never floods at first."""
+    for origin in profile.provenance:
+        is_known = origin.verified and profile.value_of("flood_until") == "never"
+        if origin.setting != "flood_until" or is_known:
+            continue
+        reason = (
+            "the rule for unregistered groups is assumed to apply before a querier is known, but "
+            f"{profile.name} may flood them until then"
+        )
+        code = AssumptionCode.MULTICAST_SETTING
+        yield _EXPLICIT_RULE, code.assumption(file=origin.file, line=origin.line, reason=reason)
 
 
 def _overridden(entry: Switch, switch: PlanSwitch, dialect: Dialect) -> set[str]:
@@ -148,7 +166,9 @@ def _keys(layers: Iterable[BaseModel]) -> Iterator[str]:
             if value is None:
                 continue
             yield key
-            if key == "querier" and isinstance(value, BaseModel):
+            if key == "unregistered":  # An explicit rule applies whether or not a querier is known.
+                yield "flood_until"
+            elif key == "querier" and isinstance(value, BaseModel):
                 yield from (_QUERIER + name for name in value.model_fields_set)
                 if "address" in value.model_fields_set:
                     yield "queries_from_zero"

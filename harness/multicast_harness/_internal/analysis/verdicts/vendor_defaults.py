@@ -497,6 +497,7 @@ _WHILE_SNOOPING: dict[str, _Rule] = {
     ),
     "unregistered": lambda switch, _: switch.did.unregistered,
     "flood_until": _flood_until,
+    "explicit_unregistered": _flood_until,
     "membership_interval": _membership_interval,
     "last_member_interval": _leaves,
     "last_member_count": _leaves,

@@ -177,7 +177,8 @@ def _restore_defaults(name: str, entries: list[dict[str, Any]], own: MeasuredSwi
             continue
         value = format_value(default) if isinstance(default, float) else default
         added = [_set_if_absent(entry, setting, value) for entry in entries]
-        if any(added) and not (is_configured and is_verified):
+        # In a scenario, "unregistered" also overrides "flood_until", so it only approximates the default.
+        if any(added) and not (is_configured and is_verified and setting != "unregistered"):
             yield _STATES.get(setting, AssumptionCode.INPUT_CHOICE).assumption(
                 file=str(own.path),
                 line=origin.line,

@@ -31,7 +31,6 @@ from multicast_harness._internal.net.protocols.snooping_config import (
 from multicast_harness._internal.net.protocols.storm_control import PortLimit
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.resolve.addresses import mac_bytes
-from multicast_harness._internal.scenario import profiles
 from multicast_harness._internal.scenario.profiles import DataPlane, PlatformQuirks, Profile
 from multicast_harness._internal.scenario.sections.queriers import MldQuerier, Querier, QuerierTimes
 from multicast_harness._internal.scenario.sections.switches import MldSettings, SwitchSettings
@@ -220,11 +219,6 @@ class SwitchConfiguration:
     fixed: frozenset[str] = frozenset()
     shares_version: bool = False
     """Whether setting either the snooping version or the querier version also sets the other."""
-    is_generic: bool = False
-    """Whether the profile defines a behaviour instead of describing a platform.
-
-    An explicit rule for unregistered groups then applies even before a querier is known.
-    """
 
     def with_querier(self, on: bool) -> SwitchConfiguration:
         """Return a copy of the switch configuration with the querier started or stopped."""
@@ -276,7 +270,6 @@ def factory_defaults(
         fixed=profile.fixed,
         linux_bridge=profile.data_plane is DataPlane.LINUX_BRIDGE,
         shares_version=(profile.platform or profile.name) in _ONE_VERSION_COMMAND,
-        is_generic=profile.vendor == "none" and profile.name in profiles.names(),
     )
 
 
@@ -290,9 +283,11 @@ def apply_settings(
     """
     fields: dict[str, Any] = _given(settings, _SWITCH_FIELDS)
     if settings.unregistered is not None:
-        fields["unregistered"] = Unregistered(settings.unregistered.value)
-        if configured.is_generic:
-            fields["flood_until"] = FloodUntil.NEVER
+        # An explicitly configured rule always applies, whether or not a querier is known.
+        fields |= {
+            "unregistered": Unregistered(settings.unregistered.value),
+            "flood_until": FloodUntil.NEVER,
+        }
     for key, choices in _CHOICES.items():
         if getattr(settings, key) is not None:
             fields[key] = choices(getattr(settings, key))

@@ -92,8 +92,8 @@ class SnoopingSettings(Strict):
     unregistered: UnregisteredRule | None = Field(
         None,
         description=(
-            "How groups without members are forwarded. A platform that floods until it detects a querier or "
-            "a router port still does so. With a generic profile, the setting applies from the start."
+            "How groups without members are forwarded. An explicit setting always applies, even before a "
+            "querier is known."
         ),
     )
     membership_interval: Duration | None = Field(

@@ -30,9 +30,10 @@ from multicast_harness._internal.workflows.change_check.cluster_check import (
     ClusterComparison,
     IsRepaired,
 )
+from multicast_harness._internal.workflows.change_check.cluster_needs.deliberate_moves import Finding
+from multicast_harness._internal.workflows.change_check.cluster_needs.findings import revise_with_needs
 from multicast_harness._internal.workflows.change_check.comparison import NetworkComparison, compare
 from multicast_harness._internal.workflows.change_check.config_version import StaleVersion, stale_versions
-from multicast_harness._internal.workflows.change_check.deliberate_moves import Finding
 from multicast_harness._internal.workflows.change_check.hosts import cluster_lines
 from multicast_harness._internal.workflows.change_check.hosts.changes import host_findings
 from multicast_harness._internal.workflows.change_check.hosts.firewall_lines import firewall_findings
@@ -46,7 +47,6 @@ from multicast_harness._internal.workflows.change_check.line_diff import Setting
 from multicast_harness._internal.workflows.change_check.losses import ConnectivityLoss
 from multicast_harness._internal.workflows.change_check.matched_lags import MatchedLags, find_matched_lags
 from multicast_harness._internal.workflows.change_check.needs_check import NeedOptions, check_needs
-from multicast_harness._internal.workflows.change_check.needs_findings import revise_with_needs
 from multicast_harness._internal.workflows.change_check.network_assumptions import (
     draft_in_vlan,
     network_assumptions,

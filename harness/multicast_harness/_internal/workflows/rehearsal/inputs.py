@@ -13,7 +13,7 @@ from multicast_harness._internal.ingest.bundles import InputFileError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.tickets.editor import Command
 from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
-from multicast_harness._internal.workflows.change_check.dependencies import LineDependencies
+from multicast_harness._internal.workflows.change_check.cluster_needs.dependencies import LineDependencies
 from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import (
     load_snapshots,
     parse_snapshots,

@@ -107,8 +107,7 @@ def test_a_lab_has_at_most_5000_hosts(refused):
 def test_setting_unsupported_by_kernel_bridge_is_rejected(refused):
     (text,) = refused("profile: linux-bridge, querier: {version: 1}")
     assert "versions 2 and 3" in text
-    assert refused("profile: linux-bridge, unregistered: router-ports") == ()
-    for rule in ("flood", "drop"):
+    for rule in ("flood", "router-ports", "drop"):
         (text,) = refused(f"profile: linux-bridge, unregistered: {rule}")
         assert "floods multicast until it detects a querier" in text
 

@@ -16,7 +16,6 @@ from multicast_harness._internal.engine.common.base import UnsupportedSetting
 from multicast_harness._internal.engine.netns.hosts.router import WIRE_RESPONSE_S
 from multicast_harness._internal.engine.netns.network import device_limits, relay_limits, router_limits
 from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import Unregistered
 from multicast_harness._internal.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
 from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
 from multicast_harness._internal.net.protocols.snooping_config import FloodUntil, SnoopingConfig
@@ -330,8 +329,7 @@ def _unsupported(plan: Plan) -> Iterator[str]:
         if bridge and querier is not None and querier.version == 1:
             yield f"{switch.name}: the Linux bridge querier supports IGMP versions 2 and 3, but not version 1"
         behaviours = _behaviours(plan, switch)
-        rules = {(config.flood_until, config.unregistered) for config in behaviours if config.snooping}
-        if bridge and rules - {(FloodUntil.QUERIER, Unregistered.ROUTER_PORTS)}:
+        if bridge and any(b.snooping and b.flood_until is not FloodUntil.QUERIER for b in behaviours):
             yield (
                 f"{switch.name}: the Linux bridge always floods multicast until it detects a querier, and "
                 "then forwards it only to member ports and router ports; to handle unregistered groups "

@@ -85,7 +85,7 @@ def _is_known_not_to_snoop(device: Device, vlan: int | None) -> bool:
 def _restates_default(device: Device, unregistered: ScenarioValue | None) -> bool:
     """Return whether a configured rule for unregistered groups is the platform's verified default.
 
-    Such a rule is omitted, so that spelling out the default does not change the scenario.
+    Such a rule must be omitted from the scenario, where it would also override ``flood_until``.
     """
     if unregistered is None or device.platform not in _PROFILE_NAMES:
         return False

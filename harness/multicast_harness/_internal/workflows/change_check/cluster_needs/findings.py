@@ -5,8 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.workflows.change_check.deliberate_moves import DeliberateMoves, Finding
-from multicast_harness._internal.workflows.change_check.dependencies import LineDependencies
+from multicast_harness._internal.workflows.change_check.cluster_needs.deliberate_moves import (
+    DeliberateMoves,
+    Finding,
+)
+from multicast_harness._internal.workflows.change_check.cluster_needs.dependencies import LineDependencies
 from multicast_harness._internal.workflows.change_check.line_diff import SettingChange
 from multicast_harness._internal.workflows.change_check.needs_check import NeedOptions, NeedsCheck
 from multicast_harness._internal.workflows.change_check.pairing import DevicePair

@@ -1,0 +1,1 @@
+"""Revise the findings about a change with the needs of its cluster."""
