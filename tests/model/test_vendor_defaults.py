@@ -108,7 +108,7 @@ def test_aos_cx_flooding_of_ttl_1_is_reported_if_the_switch_withheld_such_traffi
     [
         {"switch": ", querier: on"},
         {"switch": ", snooping: off"},
-        {"switch": ", unregistered: flood, membership_interval: 260s"},
+        {"profile": "comware", "switch": ", snooping: on, unregistered: router-ports"},
         {"until": "100s"},
         {"group": "224.0.0.200"},
         {"profile": "class-c"},
