@@ -122,18 +122,28 @@ def test_reviewed_line_of_a_step_can_be_accepted(tmp_path):
     assert len(result.open_doubts) == 1  # No lab has run.
 
 
-def test_hook_of_a_host_counts_when_its_backup_card_takes_over(tmp_path):
+@pytest.mark.parametrize(
+    ("command", "is_doubtful"),
+    [
+        ("tc qdisc add dev eno2 root netem loss 100%", True),
+        ("iptables -A INPUT -p udp --dport 5405 -j DROP", True),
+        ("iptables -t nat -A PREROUTING -p tcp --dport 22 -j DNAT --to 10.0.0.2:22", True),
+        ("iptables -A CUSTOM -j DROP", True),
+        ("iptables -t nat -A PREROUTING -i bond0 -p tcp --dport 80 -j DNAT --to 10.0.0.2:80", False),
+        ("iptables -t nat -A POSTROUTING -s '10.0.0.0/24' -o bond0 -j MASQUERADE", False),
+    ],
+)
+def test_hook_of_a_host_counts_if_it_can_act_on_the_new_traffic(tmp_path, command, is_doubtful):
     site = bonded_site(tmp_path / "site")
     shutil.rmtree(site / "db3/etc/netplan")
     (site / "db3/etc/network").mkdir()
     (site / "db3/etc/network/interfaces").write_text(
         "auto bond0\niface bond0 inet static\n address 10.48.10.13/24\n bond-slaves eno1 eno2\n"
         " bond-mode active-backup\n bond-primary eno1\n bond-miimon 100\n"
-        " post-up tc qdisc add dev eno2 root netem loss 100%\n"
+        f" post-up {command}\n"
     )
 
-    assert cited(restart(site, "sw1").unapplied) == {("interfaces", "post-up")}
-    assert cited(restart(site, "sw2").unapplied) == set()
+    assert cited(restart(site, "sw1").unapplied) == ({("interfaces", "post-up")} if is_doubtful else set())
 
 
 def check_new_device(tmp_path, address, first):

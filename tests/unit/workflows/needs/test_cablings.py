@@ -278,3 +278,43 @@ def test_unverified_default_does_not_fail_maintenance_but_a_wrong_repair_fails(t
 
     assert predict(old, None, "restart pve2")[0] == "question"
     assert predict(old, wrong_repair)[0] == "failed"
+
+
+def test_port_with_the_plain_name_of_a_host_outranks_its_console_port(tmp_path):
+    ports = ""
+    for n in NODES:
+        ports += access_port(n, f"KVM-n{n}") + access_port(10 + n, f"n{n}")
+    old = write_site(tmp_path / "old", ports + GATEWAY)
+    edited_copy(old, "consoles", shut_down("KVM-n1"), shut_down("KVM-n2"))
+    edited_copy(old, "nodes", shut_down("n1"), shut_down("n2"))
+
+    assert predict(old, None, f"apply sw1 from {tmp_path / 'consoles'}", "apply sw1")[1].failure == ""
+    assert predict(old, None, f"apply sw1 from {tmp_path / 'nodes'}", "apply sw1")[0] == "failed"
+
+
+def test_ignored_line_counts_on_every_port_that_a_card_may_use(tmp_path):
+    ports = server_ports() + access_port(4, "srv4", extra=" frobnicate\n")
+    old = write_site(tmp_path / "old", ports + GATEWAY)
+    port = "transport: knet\n  interface {\n    linknumber: 0\n    mcastport: 5415\n  }\n"
+    new = edited_copy(old, "new", ("corosync.conf", "transport: knet\n", port))
+
+    assert "frobnicate" in [item.text for item in check_change(old, new, lab=False).unverified]
+
+
+@pytest.mark.parametrize(("gateway_vlan", "is_move"), [(21, True), (22, False)])
+def test_renumbering_is_deliberate_if_the_same_switch_routes_the_new_vlan(tmp_path, gateway_vlan, is_move):
+    ports = "".join(access_port(n, f"n{n} eno1") for n in NODES)
+    new_gateway = f"interface Vlan{gateway_vlan}\n ip address 10.1.21.1 255.255.255.0\n!\n"
+    old = write_site(tmp_path / "old", ports + GATEWAY + new_gateway, SINGLE_CARD + "\tgateway 10.1.20.1\n")
+    new = edited_copy(
+        old,
+        "new",
+        ("sw1.cfg", "access vlan 20", "access vlan 21"),
+        ("*/etc/network/interfaces", "10.1.20.", "10.1.21."),
+        ("corosync.conf", "10.1.20.", "10.1.21."),
+    )
+
+    report = check_change(old, new, lab=False)
+
+    assert (report.losses == []) is is_move
+    assert {item.file for item in report.unverified if item.line and "interfaces" in item.file} == set()

@@ -37,6 +37,7 @@ from multicast_harness._internal.scenario.cluster_config.sections import parse
 from multicast_harness._internal.scenario.sections.cluster_options import QuorumKeys
 from multicast_harness._internal.scenario.sections.tools import CorosyncSettings, CorosyncUse
 from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Transport
+from multicast_harness._internal.site.host_files import parse_hosts
 
 _ADDED_ADDRESS = re.compile(r"\ba\w* (?:add|replace) (?:local )?([0-9a-f.:]+)")
 """An address that a node's ``ip address`` command adds."""
@@ -63,10 +64,8 @@ class NodeFile:
         self._added = set(_ADDED_ADDRESS.findall(commands))
         self._addresses: dict[str, list[str]] = {}
         files = dict(host.files)
-        for line in files.get("/etc/hosts", "").splitlines():
-            words = line.partition("#")[0].split()
-            for name in words[1:]:
-                self._addresses.setdefault(name, []).append(words[0])
+        for entry in parse_hosts(files.get("/etc/hosts", "").splitlines()):
+            self._addresses.setdefault(entry.name, []).append(str(entry.address))
         self.text = files[CONFIG_FILE]
         self.config = _parse(self.text)
         self.entry = self._find_entry(host)
@@ -83,7 +82,7 @@ class NodeFile:
         return found[0] if found else ClusterNode(address="")
 
     def _resolve(self, name: str) -> list[str]:
-        return self._addresses.get(name, [name])
+        return self._addresses.get(name.lower(), [name])
 
     def interface(self, name: str) -> str:
         """Return the node's interface that has an address or a name, or "" if there is no such interface."""

@@ -284,7 +284,8 @@ class ChangeCheck:
                 comparison = self._compare(network, campaign, announce_step)
             except ScenarioError as error:
                 reason = f"{vlan_label} cannot be simulated: {error.problems[0].message}"
-                unverified += self._report_unverified(reason)
+                findings = self._report_unverified(reason)
+                unverified += [replace(finding, is_model_limit=network.is_cluster) for finding in findings]
                 continue
             comparisons.append(comparison)
             unverified += self._doubts(comparison, network)

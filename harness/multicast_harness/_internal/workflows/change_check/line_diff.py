@@ -32,7 +32,8 @@ class Unverified:
     ``line`` is 0. The location of a removed line refers to the old file, and all other locations refer to the
     new file. ``is_lost_redundancy`` is true if the only effect is that a LAG or a bond has fewer links.
     ``needs_input`` is true if no lab resolves the doubt, because it results from missing or unparsed input,
-    or concerns a failure, which a rehearsal does not include.
+    or concerns a failure, which a rehearsal does not include. ``is_model_limit`` is true if the model rejects
+    the cluster's network, which a lab can run.
 
     ``--accept`` takes the ``code`` of a finding if it has one, and otherwise its location. ``remedy`` is a
     step that removes the finding. A finding with a remedy cannot be accepted unless it has a code or a file.
@@ -46,6 +47,7 @@ class Unverified:
     is_lost_redundancy: bool = False
     is_new_file: bool = False
     needs_input: bool = False
+    is_model_limit: bool = False
     code: AssumptionCode | None = None
     remedy: str = ""
 

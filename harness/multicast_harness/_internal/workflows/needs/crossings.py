@@ -42,7 +42,7 @@ class Aspect(StrEnum):
 class NewCrossing(Generic[_Hop]):
     """A hop at which a need's traffic is new in some ``aspects``. ``need`` is the title of the need.
 
-    ``packets`` has one packet for each connection of the need that is new at a port in the same aspects.
+    ``packets`` has one packet for each connection of the need that is new there in the same aspects.
     """
 
     hop: _Hop
@@ -124,7 +124,8 @@ class ProvenPaths:
                 if not aspects:
                     continue
                 if isinstance(hop, HostHop):
-                    cards.setdefault((hop, aspects), NewCrossing(hop=hop, need=need.title, aspects=aspects))
+                    at_card = NewCrossing(hop=hop, need=need.title, aspects=aspects)
+                    cards.setdefault((need.name, hop, aspects), at_card).packets.append(route.packet)
                 else:
                     key = (
                         need.name,
@@ -135,8 +136,8 @@ class ProvenPaths:
                         bool(hop.sender),
                         aspects,
                     )
-                    crossing = ports.setdefault(key, NewCrossing(hop=hop, need=need.title, aspects=aspects))
-                    crossing.packets.append(route.packet)
+                    at_port = NewCrossing(hop=hop, need=need.title, aspects=aspects)
+                    ports.setdefault(key, at_port).packets.append(route.packet)
         return NewCrossings(cards=list(cards.values()), ports=list(ports.values()))
 
     def _new_aspects(self, connection: Connection, route: Route, hop: HostHop | PortHop) -> frozenset[Aspect]:

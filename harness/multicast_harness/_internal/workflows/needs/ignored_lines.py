@@ -7,10 +7,12 @@ from dataclasses import dataclass
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.configs.base.classify import REFERENCED_OBJECT
-from multicast_harness._internal.ingest.configs.base.line_rules import Selector
+from multicast_harness._internal.ingest.configs.base.line_rules import Effect, Selector
 from multicast_harness._internal.ingest.configs.base.line_scope import LineScope, line_scope
 from multicast_harness._internal.ingest.configs.base.setting_effects.failures import AGGRESSIVE_UDLD
 from multicast_harness._internal.ingest.configs.base.setting_effects.filters import ACCESS_MAP, MLAG
+from multicast_harness._internal.ingest.configs.linux import option_effects
+from multicast_harness._internal.ingest.configs.linux.commands import parse_firewall_hook
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.configs.switches.junos_groups import PARTIAL_WILDCARD
 from multicast_harness._internal.ingest.draft.hosts.unparsed_lines import unparsed_lines
@@ -20,6 +22,9 @@ from multicast_harness._internal.ingest.draft.site_network.builder import build_
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.ingest.draft.switches.assumptions import failover_lines
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.net.protocols.firewall.loading import load_ruleset
+from multicast_harness._internal.net.protocols.firewall.rules import Ruleset
+from multicast_harness._internal.plan.types.devices import FirewallCommand
 from multicast_harness._internal.site.devices import VlanFilter
 from multicast_harness._internal.workflows.needs.state import SiteState
 
@@ -38,6 +43,7 @@ class IgnoredLine:
     """An ignored line of a device. ``is_failover`` is true if it takes effect only when a link is lost.
 
     ``vlan_filter`` is the access list that the line applies to a VLAN, if all of its entries are known.
+    ``ruleset`` holds the firewall rule that the hook of a host adds to a built-in chain.
     """
 
     assumption: Assumption
@@ -45,6 +51,7 @@ class IgnoredLine:
     selector: Selector = Selector.ANY
     is_failover: bool = False
     vlan_filter: VlanFilter | None = None
+    ruleset: Ruleset | None = None
 
 
 class IgnoredLines:
@@ -138,8 +145,20 @@ def _host_lines(configuration: Configuration, *, has_zones: bool) -> Iterator[Ig
         subject = assumption.parameter("subject")
         if subject == "stock-include" or (subject == "zone" and has_zones):
             continue
+        rules = [option_effects.rule_for(clause.text) for clause in configuration.ledger.clauses(line)]
+        if rules and all(rule is not None and rule.effect is Effect.TUNES for rule in rules):
+            continue  # Such a setting cannot remove a path.
         scope = LineScope(subjects=frozenset(configuration.ledger.subjects(line)))
-        yield IgnoredLine(assumption=assumption, scope=scope)
+        yield IgnoredLine(assumption=assumption, scope=scope, ruleset=_hook_ruleset(line))
+
+
+def _hook_ruleset(line: Line) -> Ruleset | None:
+    """Return the rule of a hook as a rule set, or None if the line is not a rule that loads by itself."""
+    words = parse_firewall_hook(line.text)
+    if not words:
+        return None
+    ruleset, problems = load_ruleset([FirewallCommand(tool=words[0], arguments=tuple(words[1:]))])
+    return None if problems else ruleset
 
 
 def _has_firewalld_files(state: SiteState, host: str) -> bool:

@@ -31,7 +31,12 @@ from multicast_harness._internal.workflows.rehearsal.host_coverage import (
 )
 from multicast_harness._internal.workflows.rehearsal.ordering.steps import StepAction, StepTransition
 from multicast_harness._internal.workflows.rehearsal.ordering.transients import restarts_link
-from multicast_harness._internal.workflows.rehearsal.switch_coverage import Place, path_lines, traffic_lines
+from multicast_harness._internal.workflows.rehearsal.switch_coverage import (
+    Place,
+    partly_applied_lines,
+    path_lines,
+    traffic_lines,
+)
 
 _FAILURE_SETTINGS = frozenset({ChangeEffect.FAILOVER, ChangeEffect.SHRINKING})
 """The settings that matter only when something fails, which a rehearsal does not show."""
@@ -56,7 +61,7 @@ def without_applied(result: CheckResult, sites: Sequence[Site], states: Sequence
             remaining.append(finding)
         elif place in applied_lines:
             continue
-        elif place in cluster_traffic_lines:
+        elif place in cluster_traffic_lines or finding.is_model_limit:
             limited = replace(finding, reason=f"rehearsed only with the cluster's traffic; {finding.reason}")
             assumptions.append(limited.out_of_scope(AssumptionCode.CLUSTER_TRAFFIC_ONLY))
         else:
@@ -67,6 +72,7 @@ def without_applied(result: CheckResult, sites: Sequence[Site], states: Sequence
 def _applied_lines(sites: Sequence[Site], old: SiteState, new: SiteState) -> set[Place]:
     """Return the lines whose whole effect the replica reproduces."""
     applied = {*path_lines(old), *path_lines(new), *_host_lines(sites, old, new)}
+    applied.difference_update(partly_applied_lines(old, new))
     # The replica lacks the second ring of corosync 2, to which any changed line may belong.
     if not (has_redundant_ring(old.config) or has_redundant_ring(new.config)):
         old_site, new_site = sites[:2]

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
+from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.site_network.builder import build_network
 from multicast_harness._internal.site.devices import vlan_subject
@@ -36,6 +37,18 @@ def path_lines(state: SiteState) -> Iterator[Place]:
             declaration = switch.device.vlans[vlan].lines.get("vlan")
             if declaration:
                 yield switch.configuration.ledger.source, declaration
+
+
+def partly_applied_lines(old: SiteState, new: SiteState) -> Iterator[Place]:
+    """Yield the lines that change a setting which the model lacks, whatever else they configure."""
+    for name in old.switches.keys() & new.switches.keys():
+        before, after = old.switches[name].configuration, new.switches[name].configuration
+        if before is after:
+            continue
+        for change in changed_settings(before, after):
+            setting = change.setting
+            if not setting.is_stored or setting.impact is Impact.UNMODELLED:
+                yield setting.file, setting.line.number
 
 
 def traffic_lines(old: SiteState, new: SiteState) -> set[Place]:

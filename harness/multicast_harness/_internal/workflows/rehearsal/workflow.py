@@ -79,7 +79,8 @@ def run_rehearsal(
     is_sound = request.end_state.exit_code is not ExitCode.FAILED
     request, rehearser, predicted = _predict(request, progress.announce, can_fence=not why_derived)
     if lab.backend and request.cabling_doubt is not None and request.cabling_doubt.harmless is not None:
-        lab = _LabChoice(obstacles=(_only_predicted("a lab would test only one of the possible sites"),))
+        cause = "a lab would test only one of the possible sites"
+        lab = _LabChoice(obstacles=(_only_predicted(cause, request.cabling_doubt.remedy),))
     if not lab.backend:
         if request.rollback:
             predicted.rollbacks = rehearser.rehearse_rollbacks(predicted.recommended)

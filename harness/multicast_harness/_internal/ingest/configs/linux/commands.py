@@ -58,6 +58,7 @@ _BEFORE = frozenset({"then", "sudo", "(", "{", "exec"})
 _SHELL = frozenset({"sh", "bash", "dash"})
 _EXPANSION = re.compile(r"[$*?`\[{]")
 """Matches the characters that trigger shell expansion."""
+_FIREWALL_HOOK = re.compile(r"\s*(?:pre-|post-)?up\s+(?:\S*/)?(?P<tool>ip6?tables)\s(?P<arguments>.*)")
 _MAX_LENGTH = 4000
 
 
@@ -74,6 +75,14 @@ def parse_command_line(host: Host, command: str, interface: str) -> LineStatus:
     text = text.replace('"', " ").replace("'", " ")
     fate = worst_status([_command(host, words) for words in split_commands(text)])
     return _unknown(host) if fate is LineStatus.USED and _CONDITIONAL.search(text) else fate
+
+
+def parse_firewall_hook(text: str) -> list[str]:
+    """Return the words of a hook that only runs iptables once, or an empty list for any other line."""
+    hook = _FIREWALL_HOOK.fullmatch(text)
+    if hook is None or _EXPANSION.search(text) or _SEPARATOR.search(text):
+        return []
+    return [hook["tool"], *hook["arguments"].replace('"', " ").replace("'", " ").split()]
 
 
 def split_commands(text: str) -> list[list[str]]:

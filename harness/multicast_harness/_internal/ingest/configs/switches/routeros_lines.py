@@ -126,6 +126,8 @@ def _assess(menu: str, properties: tuple[Clause, ...] = ()) -> tuple[Impact, str
     if rule is not None and rule.impact is Impact.NONE:  # single properties of such a menu can still matter
         exceptions = filter(None, map(rule_for, properties))
         rule = next((other for other in exceptions if other.impact is not Impact.NONE), rule)
+    if rule is None and menu not in _STORED and len(properties) == 1:
+        rule = rule_for(properties[0])  # The only property that an item sets may be a known one.
     if rule is not None:
         return rule.impact, rule.reason
     return Impact.UNMODELLED, f"/{menu} is not modelled"

@@ -46,7 +46,8 @@ def ignored_settings(
     for link in layout.links:
         near, far = link.ends
         ends += [(*near, far[0]), (*far, near[0])]
-    has_guesses = not all(port for _, port, _ in ends)
+    has_unknown_port = not all(port for _, port, _ in ends)
+    has_guesses = has_unknown_port or any(cable.is_guess for cable in layout.cables.values())
     peers: dict[str, dict[str, str]] = {name: {} for name in layout.switches}
     for switch, port, peer in ends:
         if port:

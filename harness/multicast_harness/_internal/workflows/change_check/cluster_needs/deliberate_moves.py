@@ -16,6 +16,7 @@ from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP, 
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.devices import Port
+from multicast_harness._internal.site.hosts import HostRoute
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.workflows.change_check.line_diff import SettingChange, Unverified
 from multicast_harness._internal.workflows.change_check.losses import ConnectivityLoss
@@ -24,7 +25,7 @@ from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.catalogue import NeedKind
 from multicast_harness._internal.workflows.needs.delivery import CLIENT_PORT, Health
 from multicast_harness._internal.workflows.needs.state import SiteState, parse_address
-from multicast_harness._internal.workflows.needs.switching import outer_tag
+from multicast_harness._internal.workflows.needs.switching import VlanSegment, outer_tag
 
 Finding = Unverified | Assumption | ConnectivityLoss
 _NODE_LIST_KEYS = ("ring", "name", "nodeid", "{")
@@ -375,7 +376,7 @@ class DeliberateMoves:
             entry for entry in new_host.addresses if entry.value.network == address.value.network
         ]
         if not in_same_subnet:
-            return False
+            return self._keeps_router(host, address, new_host)
         # Linux uses the first address of a subnet as the source of the packets for the gateway.
         successor = in_same_subnet[0]
         if not _has_gateway(new_host, successor):
@@ -387,6 +388,32 @@ class DeliberateMoves:
         # The gateway is assumed to be in the VLAN in which the other hosts had this subnet.
         new_vlan = _vlan_of(self._new, new_host, successor)
         return new_vlan is not None and new_vlan in self._peer_vlans(host, address)
+
+    def _keeps_router(self, host: Host, address: OwnAddress, new_host: Host) -> bool:
+        """Return whether a renumbered host routes through the same switch, in the VLAN of its new gateway."""
+        old_routes = [
+            route for route in host.routes if route.gateway and route.gateway in address.value.network
+        ]
+        for old_route in old_routes:
+            assert old_route.gateway is not None
+            routers = self._old.switching.address_owners.get(old_route.gateway, [])
+            new_routes = [route for route in new_host.routes if route.destination == old_route.destination]
+            if not any(self._leads_to(new_host, route, routers) for route in new_routes):
+                return False
+        return bool(old_routes)
+
+    def _leads_to(self, host: Host, route: HostRoute, routers: Sequence[str]) -> bool:
+        """Return whether the frames for the gateway of a route reach an interface of some switches."""
+        switching = self._new.switching
+        for path in host.exits[route.interface]:
+            for _, port in switching.carriers(host.name, path.uplink)[:1]:
+                vlan = port.vlan(outer_tag(path))
+                for name in routers:
+                    if vlan is None or not _has_gateway_address(self._new.switches.get(name), vlan, route):
+                        continue
+                    if switching.path(VlanSegment(port.switch, vlan), VlanSegment(name, vlan)) is not None:
+                        return True
+        return False
 
     def _peer_vlans(self, host: Host, address: OwnAddress) -> set[int | None]:
         """Return the VLANs in which the other hosts had the subnet of an address before the change."""
@@ -431,6 +458,17 @@ def _has_gateway(host: Host, address: OwnAddress) -> bool:
     if host.configuration is None:
         return False  # The routes of a stand-in are invented.
     return any(route.gateway is not None and route.gateway in address.value.network for route in host.routes)
+
+
+def _has_gateway_address(switch: Switch | None, vlan: int, route: HostRoute) -> bool:
+    """Return whether an enabled interface of a switch in a VLAN has the gateway address of a route."""
+    if switch is None:
+        return False
+    for interface in switch.device.svis(vlan):
+        address, _, _ = interface.address.partition("/")
+        if address == str(route.gateway) and not interface.is_down:
+            return True
+    return False
 
 
 def _vlan_of(state: SiteState, host: Host, address: OwnAddress, card: Card | None = None) -> int | None:

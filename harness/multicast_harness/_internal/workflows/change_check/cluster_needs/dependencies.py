@@ -13,9 +13,13 @@ from functools import cached_property
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
 from multicast_harness._internal.ingest.configs.base.line_rules import Selector
+from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.net.protocols.firewall.outcomes import FlowContext, exact_verdict
+from multicast_harness._internal.net.protocols.firewall.packet import IGMP, Direction, Packet
+from multicast_harness._internal.net.protocols.firewall.rules import Ruleset, UnsupportedRuleError
 from multicast_harness._internal.site.devices import vlan_subject
 from multicast_harness._internal.site.port_index import member_vlans
 from multicast_harness._internal.workflows.change_check.line_diff import Unverified
@@ -98,7 +102,7 @@ class LineDependencies:
         all_crossings: list[_Crossing] = [*crossings.cards, *crossings.ports]
         for crossing in all_crossings:
             for device, line in self._lines_at(state, crossing.hop):
-                if _can_react(line, crossing):
+                if _can_react(line, crossing, state):
                     yield device, line, crossing.describe()
         if lost := _lost_port(self._old, state):
             for hop in _hops(state):
@@ -187,14 +191,37 @@ class LineDependencies:
         return replace(assumption, file=file, line=line)
 
 
-def _can_react(line: IgnoredLine, crossing: _Crossing) -> bool:
+def _can_react(line: IgnoredLine, crossing: _Crossing, state: SiteState) -> bool:
     """Return whether a line may treat the new traffic of a crossing differently from the tested traffic."""
     if line.is_failover:
         return False
     # A new group also depends on IGMP, which the needs do not trace.
-    if line.vlan_filter is not None and Aspect.GROUP not in crossing.aspects:
+    has_new_group = Aspect.GROUP in crossing.aspects
+    if line.vlan_filter is not None and not has_new_group:
         return any(denies_packet(line.vlan_filter.entries, packet) for packet in crossing.packets)
+    if line.ruleset is not None and isinstance(crossing.hop, HostHop):
+        host, interface = state.hosts[crossing.hop.card.host], crossing.hop.layers[0]
+        packets = list(crossing.packets)
+        if has_new_group:
+            packets += [_as_igmp(packet) for packet in crossing.packets]
+        return any(
+            _may_act_on(line.ruleset, host, replace(packet, interface=interface)) for packet in packets
+        )
     return not _ASPECTS[line.selector].isdisjoint(crossing.aspects)
+
+
+def _as_igmp(packet: Packet) -> Packet:
+    return replace(packet, protocol=IGMP, source_port=None, destination_port=None, hops=1)
+
+
+def _may_act_on(ruleset: Ruleset, host: Host, packet: Packet) -> bool:
+    """Return whether the rules of a host may drop or translate a packet that it sends or receives."""
+    direction = Direction.OUT if host.find(packet.source) else Direction.IN
+    context = FlowContext(own=tuple(address.value for address in host.addresses))
+    try:
+        return not exact_verdict(ruleset, packet, direction, context).passes
+    except UnsupportedRuleError:
+        return True
 
 
 def _undeclared_vlans(state: SiteState) -> set[VlanSegment]:

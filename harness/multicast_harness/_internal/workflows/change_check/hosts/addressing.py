@@ -59,13 +59,20 @@ class AddressComparison:
     def _describe_risky_route(self, before: Counter[str], after: Counter[str]) -> str:
         """Describe a removed route or a competing default route, or return an empty string."""
         removed, added = before - after, after - before
-        if removed:
+        if removed and not self._keeps_router(removed, added):
             terms = ", ".join(sorted(removed))
             return f"a route is removed or changed ({terms}), so other subnets may be unreachable"
         gains_further_default = before[DEFAULT] > 0 and added[DEFAULT] > 0
         if gains_further_default and self._may_compete(before, added):
             return f"{self.site.host} gets a second default route, which may replace the working one"
         return ""
+
+    def _keeps_router(self, removed: Counter[str], added: Counter[str]) -> bool:
+        """Return whether the only change is that the next hop becomes another address of the same switch."""
+        if len(removed) != 1 or len(added) != 1:
+            return False
+        old_router, new_router = (self.site.routers.get(address) for address in (*removed, *added))
+        return old_router is not None and old_router == new_router
 
     def _may_compete(self, existing: Counter[str], added: Counter[str]) -> bool:
         """Return whether new routes are in the address family of old ones, and may be preferred."""

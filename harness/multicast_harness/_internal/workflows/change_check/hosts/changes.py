@@ -176,8 +176,19 @@ def _surroundings(
         carried_vlans=ports.carried_vlans,
         disabled_cards=ports.disabled_cards,
         port_delays_s=ports.port_delays_s,
+        routers=_routers(switches),
         has_cluster=has_cluster,
     )
+
+
+def _routers(switches: Sequence[Device]) -> dict[str, str]:
+    routers = {}
+    for switch in switches:
+        for name, address in ipv4_addresses(switch):
+            interface = switch.routed.get(name)
+            if interface is not None and not (interface.is_down or interface.vrf or interface.acl_in):
+                routers[str(address.ip)] = switch.host
+    return routers
 
 
 def _cluster_bridges(host: Configuration, inventory: Inventory) -> set[str]:

@@ -63,6 +63,8 @@ class Surroundings:
     """The time for which the switch port of each card blocks after link-up, if that port is known."""
     matched_bonds: Collection[str] = ()
     """The bonds whose switch ports form a matching LAG after the change."""
+    routers: Mapping[str, str] = field(default_factory=dict)
+    """The switch that has each address afterwards, unless the interface is down, filtered or in a VRF."""
     has_cluster: bool = False
     """Whether the input describes a cluster, so that it should also show the switch ports of the host."""
 

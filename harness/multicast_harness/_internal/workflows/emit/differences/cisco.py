@@ -43,7 +43,8 @@ from multicast_harness._internal.workflows.emit.differences.model import (
 )
 from multicast_harness._internal.workflows.emit.differences.privacy import SECRET, has_secret
 
-_IN_RANGES, _GLOBALS_FIRST = 1, 2
+_IN_RANGES, _GLOBALS_FIRST, _QUERIER_FIRST = 1, 2, 3
+_SNOOPING = re.compile(r"(?P<no>no )?ip igmp snooping(?: vlan \S+)?(?P<querier> querier.*)?$")
 _FREE_TEXT = re.compile(
     r"(?:no )?(?:description|name|(?:\d+ )?remark|neighbor \S+ description)(?: (?P<text>.*)|$)"
 )
@@ -57,7 +58,7 @@ _NUMBER = re.compile(r"\d[\d/.:]*")
 class CiscoDialect(Dialect[CiscoEditor]):
     """Commands that take effect line by line."""
 
-    orders = 3
+    orders = 4
     opening = ("configure terminal",)
     closing = ("end",)
 
@@ -169,13 +170,15 @@ class CiscoDialect(Dialect[CiscoEditor]):
         return [*base.lines_of(own.lines()), *source.lines_of(added)]
 
     def write(self, draft: CiscoDraft, order: int) -> list[Edit]:
-        """Return the edits for one port after another, for ranges of ports, or with global lines first."""
+        """Return the edits for one port after another, or in one of the alternative orders."""
         write_configuration(draft, globals_first=order == _GLOBALS_FIRST)
         for edit in draft.edits:
             if not all(
                 _COMMAND.match(text.removeprefix("no ")) for text in (*edit.context, edit.text) if text
             ):
                 raise UnwritableError("a changed line is not a configuration command")
+        if order == _QUERIER_FIRST:
+            return _with_querier_first(draft.edits)
         return with_ranges(draft.edits, self.platform) if order == _IN_RANGES else draft.edits
 
     def render(self, edits: Sequence[Edit]) -> list[str]:
@@ -248,3 +251,21 @@ def _inherit(block: Entry, source: Entry) -> None:
         key = syntax.setting_key(entry.text)
         if syntax.LAG_SETTING.match(key) and not setting_of(block, key):
             block.children.append(Entry(text=entry.text, origin=entry.origin))
+
+
+def _with_querier_first(edits: Sequence[Edit]) -> list[Edit]:
+    """Reorder the snooping commands among themselves, so that a switch never snoops without its querier."""
+
+    def rank(edit: Edit) -> bool:
+        # Disabling snooping and enabling a querier are both harmless, so they come first.
+        match = _SNOOPING.match(edit.text)
+        assert match is not None
+        return bool(match["no"]) == bool(match["querier"])
+
+    reordered = list(edits)
+    positions = [index for index, edit in enumerate(edits) if _SNOOPING.match(edit.text)]
+    for position, edit in zip(
+        positions, sorted((edits[index] for index in positions), key=rank), strict=True
+    ):
+        reordered[position] = edit
+    return reordered

@@ -16,6 +16,7 @@ from multicast_harness._internal.ingest.draft.site_network.wiring import (
     tagged_addresses,
 )
 from multicast_harness._internal.ingest.draft.vlan import vlan_by_address
+from multicast_harness._internal.site.descriptions import Certainty
 from multicast_harness._internal.site.devices import STANDARD_MTU, Port
 from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
@@ -229,8 +230,22 @@ class OpenLinks:
         fitting = [port for port in self.free_ports if _accepts(port.settings, link, vlan)]
         named = [port for port in fitting if link.host in port.hosts]
         if named:
-            return named
+            return self._best_named(link, named)
         return [port for port in fitting if not port.hosts and known_ends.issubset(port.ends)]
+
+    def _best_named(self, link: OpenLink, ports: Sequence[FreePort]) -> list[FreePort]:
+        """Omit ports such as "pve1 mgmt" if enough ports name the host without another purpose."""
+        certainties: dict[End, Certainty] = {}
+        for candidate in self._cabling.candidates([link.host]):
+            certainties[candidate.group] = candidate.certainty
+        likely = []
+        for port in ports:
+            # A port without a candidate is known by the host's address or from a neighbour table.
+            certainty = certainties.get((port.switch, port.settings.name), Certainty.LIKELY)
+            if certainty >= Certainty.LIKELY:
+                likely.append(port)
+        rivals = [other for other in self.links if other.host == link.host]
+        return likely if len(likely) >= len(rivals) else list(ports)
 
 
 def _accepts(port: Port, link: OpenLink, vlan: int | None) -> bool:

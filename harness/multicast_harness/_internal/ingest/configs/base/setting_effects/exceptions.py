@@ -71,6 +71,7 @@ EXCEPTIONS = (
         "this setting only selects which of the redundant devices is active",
         rf"{MLAG_DOMAIN} (?:role |primary-)priority|{GATEWAY_GROUP} (?:priority(?:-level)?|preempt)",
         r"(?:switch|stack member) \d+ priority|virtual-chassis member \d+ (?:location|mastership-priority)",
+        r"/interface bridge mlag priority",
     ),
     setting(
         Effect.TUNES,
