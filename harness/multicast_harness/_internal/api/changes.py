@@ -30,7 +30,7 @@ from multicast_harness._internal.workflows.change_check.losses import IntendedLo
 from multicast_harness._internal.workflows.change_check.needs_check import NeedOptions
 from multicast_harness._internal.workflows.change_check.report import ChangeReport
 from multicast_harness._internal.workflows.needs.flows import parse_named_flow
-from multicast_harness._internal.workflows.rehearsal.ordering.order_check import check_order
+from multicast_harness._internal.workflows.procedures.ordering.order_check import check_order
 from multicast_harness._internal.workflows.tickets.check import (
     CommandFile,
     TicketCheck,

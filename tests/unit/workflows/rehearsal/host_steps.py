@@ -5,9 +5,9 @@ from pathlib import Path
 
 from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import read_snapshots
 from multicast_harness._internal.workflows.needs.versions import resolve_versions
-from multicast_harness._internal.workflows.rehearsal.instructions.firewalls import firewall_instructions
-from multicast_harness._internal.workflows.rehearsal.instructions.networks import network_instructions
-from multicast_harness._internal.workflows.rehearsal.ordering.steps import (
+from multicast_harness._internal.workflows.procedures.instructions.firewalls import firewall_instructions
+from multicast_harness._internal.workflows.procedures.instructions.networks import network_instructions
+from multicast_harness._internal.workflows.procedures.ordering.steps import (
     Operation,
     RolloutStep,
     StepAction,

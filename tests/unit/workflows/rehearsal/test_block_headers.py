@@ -3,7 +3,7 @@
 import pytest
 from multicast_harness._internal.ingest.configs.read import read
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
-from multicast_harness._internal.workflows.rehearsal.ordering.switch_settings import settings_to_change
+from multicast_harness._internal.workflows.procedures.ordering.switch_settings import settings_to_change
 
 from tests.unit.workflows.rehearsal.test_switch_instructions import PROCURVE, catalyst
 

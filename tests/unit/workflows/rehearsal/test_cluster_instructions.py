@@ -13,8 +13,8 @@ from multicast_harness._internal.scenario.cluster_config.editing import (
     without_device,
 )
 from multicast_harness._internal.scenario.cluster_config.read import read
-from multicast_harness._internal.workflows.rehearsal.instructions.steps import step_instructions
-from multicast_harness._internal.workflows.rehearsal.ordering.steps import with_undo_versions
+from multicast_harness._internal.workflows.procedures.instructions.steps import step_instructions
+from multicast_harness._internal.workflows.procedures.ordering.steps import with_undo_versions
 
 from tests.unit.workflows.rehearsal.generated_sites import (
     QUORUM_DEVICE,

@@ -8,13 +8,13 @@ from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import read_snapshots
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.versions import resolve_versions
-from multicast_harness._internal.workflows.rehearsal.coverage import distrusted_device
-from multicast_harness._internal.workflows.rehearsal.ordering.procedures import (
+from multicast_harness._internal.workflows.procedures.ordering.procedures import (
     with_device_removed,
     with_full_stop,
 )
-from multicast_harness._internal.workflows.rehearsal.ordering.search import Goal, OrderSearch
-from multicast_harness._internal.workflows.rehearsal.ordering.syntax import StepParser
+from multicast_harness._internal.workflows.procedures.ordering.search import Goal, OrderSearch
+from multicast_harness._internal.workflows.procedures.ordering.syntax import StepParser
+from multicast_harness._internal.workflows.rehearsal.coverage import distrusted_device
 
 from tests.unit.workflows.rehearsal.generated_sites import (
     QUORUM_DEVICE,

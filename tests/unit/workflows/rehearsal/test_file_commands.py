@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 from multicast_harness._internal.secrets import redact_file
-from multicast_harness._internal.workflows.rehearsal.instructions.files import (
+from multicast_harness._internal.workflows.procedures.instructions.files import (
     FileChange,
     change_lines,
     check_lines,

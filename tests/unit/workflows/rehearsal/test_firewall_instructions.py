@@ -1,7 +1,7 @@
 """The commands that a runbook prints for firewalls. The real tools run them in a network namespace."""
 
 import pytest
-from multicast_harness._internal.workflows.rehearsal.instructions.model import CommandKind
+from multicast_harness._internal.workflows.procedures.instructions.model import CommandKind
 
 from tests.unit.workflows.rehearsal.host_steps import Node, failing, firewall_step, lines_of, run_isolated
 from tests.unit.workflows.rehearsal.test_edited_inputs import write_archives

@@ -2,16 +2,16 @@
 
 import pytest
 from multicast_harness._internal.workflows.needs.assessment import Assessment
-from multicast_harness._internal.workflows.rehearsal.coverage import blocking_bridges
-from multicast_harness._internal.workflows.rehearsal.host_links import host_table
-from multicast_harness._internal.workflows.rehearsal.instructions.steps import step_instructions
-from multicast_harness._internal.workflows.rehearsal.links import reconcile
-from multicast_harness._internal.workflows.rehearsal.ordering.safety import predict_lost_group
-from multicast_harness._internal.workflows.rehearsal.ordering.steps import StepAction
-from multicast_harness._internal.workflows.rehearsal.ordering.transients import (
+from multicast_harness._internal.workflows.procedures.instructions.steps import step_instructions
+from multicast_harness._internal.workflows.procedures.ordering.safety import predict_lost_group
+from multicast_harness._internal.workflows.procedures.ordering.steps import StepAction
+from multicast_harness._internal.workflows.procedures.ordering.transients import (
     list_phases,
     restarted_vlans,
 )
+from multicast_harness._internal.workflows.rehearsal.coverage import blocking_bridges
+from multicast_harness._internal.workflows.rehearsal.host_links import host_table
+from multicast_harness._internal.workflows.rehearsal.links import reconcile
 
 from tests.unit.workflows.rehearsal.host_steps import COROSYNC, host_transition, lines_of
 

@@ -8,7 +8,7 @@ from multicast_harness._internal.workflows.change_check.inputs.snapshot_files im
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.needs.versions import resolve_versions
-from multicast_harness._internal.workflows.rehearsal.ordering.search import Goal, OrderSearch
+from multicast_harness._internal.workflows.procedures.ordering.search import Goal, OrderSearch
 
 from tests.unit.workflows.rehearsal.generated_sites import Site, harmful_steps, parser_for, perform_all
 

@@ -3,9 +3,9 @@
 import pytest
 from multicast_harness._internal.ingest.configs.read import read
 from multicast_harness._internal.workflows.change_check.hosts.routes import DEFAULT, route_terms
-from multicast_harness._internal.workflows.rehearsal.ordering.differences import network_differs
-from multicast_harness._internal.workflows.rehearsal.ordering.steps import StepAction
-from multicast_harness._internal.workflows.rehearsal.ordering.transients import list_phases
+from multicast_harness._internal.workflows.procedures.ordering.differences import network_differs
+from multicast_harness._internal.workflows.procedures.ordering.steps import StepAction
+from multicast_harness._internal.workflows.procedures.ordering.transients import list_phases
 
 from tests.unit.workflows.rehearsal.host_steps import (
     Node,

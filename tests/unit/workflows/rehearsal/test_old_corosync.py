@@ -13,7 +13,7 @@ from multicast_harness._internal.scenario.cluster_config.read import read
 from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 from multicast_harness._internal.workflows.needs.cluster_versions import resolve_clusters
-from multicast_harness._internal.workflows.rehearsal.instructions.steps import step_instructions
+from multicast_harness._internal.workflows.procedures.instructions.steps import step_instructions
 from multicast_harness._internal.workflows.rehearsal.lab_daemon import has_hidden_split
 from multicast_harness._internal.workflows.replica.kernel_state.daemon_files import lab_corosync_file
 

@@ -6,14 +6,14 @@ import pytest
 from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import read_snapshots
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.versions import resolve_versions
-from multicast_harness._internal.workflows.rehearsal.ordering.procedures import (
+from multicast_harness._internal.workflows.procedures.ordering.procedures import (
     find_rollback,
     with_full_stop,
     with_temporary_link,
 )
-from multicast_harness._internal.workflows.rehearsal.ordering.search import Goal, OrderSearch
-from multicast_harness._internal.workflows.rehearsal.ordering.steps import perform
-from multicast_harness._internal.workflows.rehearsal.ordering.syntax import (
+from multicast_harness._internal.workflows.procedures.ordering.search import Goal, OrderSearch
+from multicast_harness._internal.workflows.procedures.ordering.steps import perform
+from multicast_harness._internal.workflows.procedures.ordering.syntax import (
     InvalidStepError,
     StepParser,
     split_step,

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 from multicast_harness._internal.workflows.needs.assessment import Assessment
-from multicast_harness._internal.workflows.rehearsal.ordering.transients import list_phases
+from multicast_harness._internal.workflows.procedures.ordering.transients import list_phases
 
 from tests.unit.workflows.rehearsal.generated_sites import Site, Uplink, parser_for, perform_all
 

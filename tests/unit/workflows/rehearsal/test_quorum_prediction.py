@@ -9,7 +9,7 @@ from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.workflows.change_check.cluster_trials import measure_cluster
 from multicast_harness._internal.workflows.needs.assessment import Assessment
-from multicast_harness._internal.workflows.rehearsal.ordering.search import Goal, OrderSearch
+from multicast_harness._internal.workflows.procedures.ordering.search import Goal, OrderSearch
 from multicast_harness._internal.workflows.trial import trial_scenario
 
 from tests.unit.workflows.rehearsal.generated_sites import (

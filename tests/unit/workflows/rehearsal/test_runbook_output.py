@@ -9,8 +9,8 @@ from multicast_harness import HarnessError, rehearse
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
+from multicast_harness._internal.workflows.procedures.instructions.model import Instructions
 from multicast_harness._internal.workflows.rehearsal import runbook
-from multicast_harness._internal.workflows.rehearsal.instructions.model import Instructions
 from multicast_harness._internal.workflows.rehearsal.page import format_page
 from multicast_harness._internal.workflows.rehearsal.runbook_text import COMMANDS_NOT_RUN
 

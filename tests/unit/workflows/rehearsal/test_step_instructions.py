@@ -1,6 +1,6 @@
 """The combination of the commands of a step."""
 
-from multicast_harness._internal.workflows.rehearsal.instructions.steps import step_instructions
+from multicast_harness._internal.workflows.procedures.instructions.steps import step_instructions
 
 from tests.unit.workflows.rehearsal.generated_sites import Site, Uplink, parser_for, perform_all
 

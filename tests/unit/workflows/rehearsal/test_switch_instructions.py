@@ -5,9 +5,9 @@ from multicast_harness import rehearse
 from multicast_harness._internal.ingest.configs.read import read
 from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 from multicast_harness._internal.workflows.emit.differences import verify_commands
-from multicast_harness._internal.workflows.rehearsal.instructions.model import CommandKind
-from multicast_harness._internal.workflows.rehearsal.instructions.switches import save_commands
-from multicast_harness._internal.workflows.rehearsal.ordering.steps import StepAction
+from multicast_harness._internal.workflows.procedures.instructions.model import CommandKind
+from multicast_harness._internal.workflows.procedures.instructions.switches import save_commands
+from multicast_harness._internal.workflows.procedures.ordering.steps import StepAction
 from multicast_harness._internal.workflows.rehearsal.page import RunbookTimeline
 
 from tests.unit.workflows.rehearsal.generated_sites import Site

@@ -24,13 +24,13 @@ from multicast_harness._internal.workflows.change_check.line_diff import (
 from multicast_harness._internal.workflows.needs.catalogue import list_needs
 from multicast_harness._internal.workflows.needs.cluster_versions import has_redundant_ring
 from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses
+from multicast_harness._internal.workflows.procedures.ordering.steps import StepAction, StepTransition
+from multicast_harness._internal.workflows.procedures.ordering.transients import restarts_link
 from multicast_harness._internal.workflows.rehearsal.host_coverage import (
     applied_changes,
     runs_ignored_tree,
     unsupported_interfaces,
 )
-from multicast_harness._internal.workflows.rehearsal.ordering.steps import StepAction, StepTransition
-from multicast_harness._internal.workflows.rehearsal.ordering.transients import restarts_link
 from multicast_harness._internal.workflows.rehearsal.switch_coverage import (
     Place,
     partly_applied_lines,

@@ -9,14 +9,14 @@ from pathlib import Path
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.ingest.bundles import open_inputs
 from multicast_harness._internal.workflows.needs.state import is_same_config
-from multicast_harness._internal.workflows.rehearsal.ordering import proxmox
-from multicast_harness._internal.workflows.rehearsal.ordering.procedures import RolloutProcedure
-from multicast_harness._internal.workflows.rehearsal.ordering.steps import (
+from multicast_harness._internal.workflows.procedures.ordering import proxmox
+from multicast_harness._internal.workflows.procedures.ordering.procedures import RolloutProcedure
+from multicast_harness._internal.workflows.procedures.ordering.steps import (
     RolloutStep,
     StepTransition,
     perform,
 )
-from multicast_harness._internal.workflows.rehearsal.ordering.syntax import (
+from multicast_harness._internal.workflows.procedures.ordering.syntax import (
     InvalidStepError,
     StepParser,
     distribute,

@@ -16,15 +16,15 @@ from multicast_harness._internal.workflows.change_check.inputs.snapshot_files im
 from multicast_harness._internal.workflows.change_check.load_check import Loader, check_loading
 from multicast_harness._internal.workflows.change_check.needs_check import NeedOptions
 from multicast_harness._internal.workflows.needs.state import SiteState, is_same_config
-from multicast_harness._internal.workflows.rehearsal.coverage import without_applied
-from multicast_harness._internal.workflows.rehearsal.given_steps import StepLine, given_procedure
-from multicast_harness._internal.workflows.rehearsal.ordering import differences
-from multicast_harness._internal.workflows.rehearsal.ordering.steps import (
+from multicast_harness._internal.workflows.procedures.ordering import differences
+from multicast_harness._internal.workflows.procedures.ordering.steps import (
     Operation,
     StepAction,
     StepTransition,
 )
-from multicast_harness._internal.workflows.rehearsal.ordering.syntax import StepParser
+from multicast_harness._internal.workflows.procedures.ordering.syntax import StepParser
+from multicast_harness._internal.workflows.rehearsal.coverage import without_applied
+from multicast_harness._internal.workflows.rehearsal.given_steps import StepLine, given_procedure
 
 _OPTIONS = NeedOptions(checks_order=False, simulates_networks=False)
 """The rehearsal itself finds the effects of an intermediate state, so only its lines need to be checked."""

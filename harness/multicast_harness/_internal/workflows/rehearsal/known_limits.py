@@ -11,11 +11,11 @@ from multicast_harness._internal.engine.runner.retry import UNNOTICED_TOKEN_SHAR
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.workflows.needs.balancing_bonds import balancing_assumptions
 from multicast_harness._internal.workflows.needs.state import SiteState
-from multicast_harness._internal.workflows.rehearsal.manual_changes import may_lose_quorum_midway
-from multicast_harness._internal.workflows.rehearsal.ordering.switch_commands import (
+from multicast_harness._internal.workflows.procedures.ordering.switch_commands import (
     choose_commands,
     switch_changes,
 )
+from multicast_harness._internal.workflows.rehearsal.manual_changes import may_lose_quorum_midway
 from multicast_harness._internal.workflows.rehearsal.schedule import Slot
 from multicast_harness._internal.workflows.replica.site_replica import SOURCE
 

@@ -16,12 +16,12 @@ from multicast_harness._internal.workflows.change_check.switches.multicast_setti
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.needs.switching import Outage, PortKey
-from multicast_harness._internal.workflows.rehearsal.network import uses_multicast
-from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of
-from multicast_harness._internal.workflows.rehearsal.ordering.switch_settings import (
+from multicast_harness._internal.workflows.procedures.ordering.assessments import assessment_of
+from multicast_harness._internal.workflows.procedures.ordering.switch_settings import (
     changed_lines,
     changed_ports,
 )
+from multicast_harness._internal.workflows.rehearsal.network import uses_multicast
 
 _WITHOUT_PORT_MODES = frozenset({"procurve", "fastpath", "fastiron"})
 """The platforms on which a port joins each VLAN separately, so that its mode follows from its VLANs."""

@@ -8,8 +8,8 @@ from collections.abc import Iterator
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.site.devices import Bridge
 from multicast_harness._internal.workflows.needs.state import SiteState
+from multicast_harness._internal.workflows.procedures.ordering.steps import StepAction, StepTransition
 from multicast_harness._internal.workflows.rehearsal.network import RehearsalNetwork
-from multicast_harness._internal.workflows.rehearsal.ordering.steps import StepAction, StepTransition
 from multicast_harness._internal.workflows.replica.site_replica import (
     DEFAULT_MEMBERSHIP_S,
     plan_of_network,

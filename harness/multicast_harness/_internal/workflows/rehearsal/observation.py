@@ -25,17 +25,17 @@ from multicast_harness._internal.workflows.needs.assessment import Assessment, N
 from multicast_harness._internal.workflows.needs.catalogue import QUORUM, QUORUM_DEVICE
 from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses
-from multicast_harness._internal.workflows.rehearsal.lab_daemon import has_hidden_split
-from multicast_harness._internal.workflows.rehearsal.network import uses_multicast
-from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of, link_needs
-from multicast_harness._internal.workflows.rehearsal.ordering.safety import (
+from multicast_harness._internal.workflows.procedures.ordering.assessments import assessment_of, link_needs
+from multicast_harness._internal.workflows.procedures.ordering.safety import (
     Harm,
     predict_harm,
     predict_lost_group,
     predict_pause_harm,
 )
-from multicast_harness._internal.workflows.rehearsal.ordering.steps import StepAction
-from multicast_harness._internal.workflows.rehearsal.ordering.switch_commands import predict_interruption
+from multicast_harness._internal.workflows.procedures.ordering.steps import StepAction
+from multicast_harness._internal.workflows.procedures.ordering.switch_commands import predict_interruption
+from multicast_harness._internal.workflows.rehearsal.lab_daemon import has_hidden_split
+from multicast_harness._internal.workflows.rehearsal.network import uses_multicast
 from multicast_harness._internal.workflows.rehearsal.scenario import RehearsalScenario
 from multicast_harness._internal.workflows.rehearsal.schedule import Slot, new_ring_s
 

@@ -12,10 +12,10 @@ from multicast_harness._internal.workflows.needs.cablings.doubts import (
 )
 from multicast_harness._internal.workflows.needs.cablings.search import Alternative
 from multicast_harness._internal.workflows.needs.state import SiteState
+from multicast_harness._internal.workflows.procedures.ordering.procedures import RolloutProcedure
+from multicast_harness._internal.workflows.procedures.ordering.steps import perform
+from multicast_harness._internal.workflows.procedures.ordering.syntax import StepParser
 from multicast_harness._internal.workflows.rehearsal.inputs import Rollout
-from multicast_harness._internal.workflows.rehearsal.ordering.procedures import RolloutProcedure
-from multicast_harness._internal.workflows.rehearsal.ordering.steps import perform
-from multicast_harness._internal.workflows.rehearsal.ordering.syntax import StepParser
 from multicast_harness._internal.workflows.rehearsal.rehearser import ProcedureTrial
 
 Predictor = Callable[[SiteState, RolloutProcedure], ProcedureTrial]

@@ -19,21 +19,21 @@ from multicast_harness._internal.workflows.needs.assessment import NeedResult
 from multicast_harness._internal.workflows.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.needs.state import SiteState
-from multicast_harness._internal.workflows.rehearsal.given_steps import with_shared_copy
-from multicast_harness._internal.workflows.rehearsal.known_limits import load_assumptions
-from multicast_harness._internal.workflows.rehearsal.multicast_timers import MulticastTimers
-from multicast_harness._internal.workflows.rehearsal.network import RehearsalNetwork
-from multicast_harness._internal.workflows.rehearsal.observation import Observer, StepResult, predict
-from multicast_harness._internal.workflows.rehearsal.ordering.procedures import (
+from multicast_harness._internal.workflows.procedures.ordering.procedures import (
     RolloutProcedure,
     find_rollback,
     with_device_removed,
     with_full_stop,
     with_temporary_link,
 )
-from multicast_harness._internal.workflows.rehearsal.ordering.search import Goal, OrderSearch
-from multicast_harness._internal.workflows.rehearsal.ordering.steps import final_state, with_undo_versions
-from multicast_harness._internal.workflows.rehearsal.ordering.syntax import StepParser
+from multicast_harness._internal.workflows.procedures.ordering.search import Goal, OrderSearch
+from multicast_harness._internal.workflows.procedures.ordering.steps import final_state, with_undo_versions
+from multicast_harness._internal.workflows.procedures.ordering.syntax import StepParser
+from multicast_harness._internal.workflows.rehearsal.given_steps import with_shared_copy
+from multicast_harness._internal.workflows.rehearsal.known_limits import load_assumptions
+from multicast_harness._internal.workflows.rehearsal.multicast_timers import MulticastTimers
+from multicast_harness._internal.workflows.rehearsal.network import RehearsalNetwork
+from multicast_harness._internal.workflows.rehearsal.observation import Observer, StepResult, predict
 from multicast_harness._internal.workflows.rehearsal.scenario import RehearsalScenario
 from multicast_harness._internal.workflows.rehearsal.schedule import schedule
 from multicast_harness._internal.workflows.replica.budget import OutOfTimeError

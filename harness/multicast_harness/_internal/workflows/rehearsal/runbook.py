@@ -9,12 +9,12 @@ from functools import cached_property
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.needs.delivery import Health
-from multicast_harness._internal.workflows.rehearsal.instructions.model import CommandBlock, Instructions
-from multicast_harness._internal.workflows.rehearsal.instructions.steps import step_instructions
-from multicast_harness._internal.workflows.rehearsal.instructions.switches import save_commands
+from multicast_harness._internal.workflows.procedures.instructions.model import CommandBlock, Instructions
+from multicast_harness._internal.workflows.procedures.instructions.steps import step_instructions
+from multicast_harness._internal.workflows.procedures.instructions.switches import save_commands
+from multicast_harness._internal.workflows.procedures.ordering.steps import StepTransition
 from multicast_harness._internal.workflows.rehearsal.known_limits import step_limits
 from multicast_harness._internal.workflows.rehearsal.observation import StepResult
-from multicast_harness._internal.workflows.rehearsal.ordering.steps import StepTransition
 from multicast_harness._internal.workflows.rehearsal.rehearser import ProcedureTrial
 
 

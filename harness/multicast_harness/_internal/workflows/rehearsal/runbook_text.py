@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 
 from multicast_harness._internal.terminal import wrap_lines
 from multicast_harness._internal.text import count, join_names
-from multicast_harness._internal.workflows.rehearsal.instructions.model import CommandBlock, CommandKind
+from multicast_harness._internal.workflows.procedures.instructions.model import CommandBlock, CommandKind
 from multicast_harness._internal.workflows.rehearsal.runbook import Runbook, RunbookStep
 
 COMMANDS_NOT_RUN = "These commands were not run on any device, so review them before you enter them."

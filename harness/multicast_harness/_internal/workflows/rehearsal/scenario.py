@@ -23,16 +23,16 @@ from multicast_harness._internal.workflows.needs.state import (
     link_addresses,
     parse_address,
 )
-from multicast_harness._internal.workflows.rehearsal.host_links import host_table
-from multicast_harness._internal.workflows.rehearsal.links import LinkTable, reconcile
-from multicast_harness._internal.workflows.rehearsal.network import LinkName, RehearsalNetwork, uses_multicast
-from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of, link_needs
-from multicast_harness._internal.workflows.rehearsal.ordering.steps import StepAction
-from multicast_harness._internal.workflows.rehearsal.ordering.transients import (
+from multicast_harness._internal.workflows.procedures.ordering.assessments import assessment_of, link_needs
+from multicast_harness._internal.workflows.procedures.ordering.steps import StepAction
+from multicast_harness._internal.workflows.procedures.ordering.transients import (
     LINK_RESTART_S,
     restarted_vlans,
     restarts_link,
 )
+from multicast_harness._internal.workflows.rehearsal.host_links import host_table
+from multicast_harness._internal.workflows.rehearsal.links import LinkTable, reconcile
+from multicast_harness._internal.workflows.rehearsal.network import LinkName, RehearsalNetwork, uses_multicast
 from multicast_harness._internal.workflows.rehearsal.probes import NeedProbes
 from multicast_harness._internal.workflows.rehearsal.schedule import (
     FIREWALL_ACTIONS,

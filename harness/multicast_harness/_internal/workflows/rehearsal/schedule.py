@@ -7,9 +7,8 @@ from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.workflows.needs.state import SiteState
-from multicast_harness._internal.workflows.rehearsal.multicast_timers import MulticastTimers
-from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of, link_needs
-from multicast_harness._internal.workflows.rehearsal.ordering.steps import (
+from multicast_harness._internal.workflows.procedures.ordering.assessments import assessment_of, link_needs
+from multicast_harness._internal.workflows.procedures.ordering.steps import (
     Operation,
     RolloutStep,
     StepAction,
@@ -17,11 +16,12 @@ from multicast_harness._internal.workflows.rehearsal.ordering.steps import (
     final_state,
     perform,
 )
-from multicast_harness._internal.workflows.rehearsal.ordering.transients import (
+from multicast_harness._internal.workflows.procedures.ordering.transients import (
     TransientPhase,
     list_phases,
     negotiation_s,
 )
+from multicast_harness._internal.workflows.rehearsal.multicast_timers import MulticastTimers
 
 PROBE_S = 2
 """The time that the connection probes need."""

@@ -5,8 +5,8 @@ from __future__ import annotations
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.workflows.needs.start_comparison import start_mismatches
+from multicast_harness._internal.workflows.procedures.ordering.steps import StepAction
 from multicast_harness._internal.workflows.rehearsal.lab_daemon import has_hidden_split
-from multicast_harness._internal.workflows.rehearsal.ordering.steps import StepAction
 from multicast_harness._internal.workflows.rehearsal.rehearser import ProcedureTrial
 
 _KEEP_CONNECTIONS = frozenset({StepAction.FIREWALL, StepAction.SHARED_FIREWALL})

@@ -7,8 +7,8 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 
 from multicast_harness._internal.output import FolderFile
+from multicast_harness._internal.workflows.procedures.instructions.model import CommandBlock, CommandKind
 from multicast_harness._internal.workflows.rehearsal import runbook_text
-from multicast_harness._internal.workflows.rehearsal.instructions.model import CommandBlock, CommandKind
 from multicast_harness._internal.workflows.rehearsal.runbook import Runbook, RunbookStep
 
 _FolderEntry = tuple[str, FolderFile]

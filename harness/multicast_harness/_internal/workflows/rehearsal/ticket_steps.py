@@ -15,16 +15,16 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.tickets.editor import Command
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.state import SiteState
-from multicast_harness._internal.workflows.rehearsal.given_steps import MAX_STEPS
-from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of
-from multicast_harness._internal.workflows.rehearsal.ordering.procedures import RolloutProcedure
-from multicast_harness._internal.workflows.rehearsal.ordering.steps import (
+from multicast_harness._internal.workflows.procedures.ordering.assessments import assessment_of
+from multicast_harness._internal.workflows.procedures.ordering.procedures import RolloutProcedure
+from multicast_harness._internal.workflows.procedures.ordering.steps import (
     Operation,
     RolloutStep,
     StepAction,
     StepTransition,
     perform,
 )
+from multicast_harness._internal.workflows.rehearsal.given_steps import MAX_STEPS
 from multicast_harness._internal.workflows.tickets.check import CommandFile, read_change
 from multicast_harness._internal.workflows.tickets.planner import Planner
 

@@ -21,14 +21,14 @@ from multicast_harness._internal.workflows.needs.cablings.doubts import CablingD
 from multicast_harness._internal.workflows.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.needs.state import SiteState
+from multicast_harness._internal.workflows.procedures.ordering.assessments import assessment_of
+from multicast_harness._internal.workflows.procedures.ordering.search import Goal, OrderSearch
+from multicast_harness._internal.workflows.procedures.ordering.steps import StepAction, final_state
+from multicast_harness._internal.workflows.procedures.ordering.syntax import StepParser
+from multicast_harness._internal.workflows.procedures.ordering.transients import LINK_RESTART_S
 from multicast_harness._internal.workflows.rehearsal import coverage, other_cablings
 from multicast_harness._internal.workflows.rehearsal.inputs import Rollout
 from multicast_harness._internal.workflows.rehearsal.lab_daemon import describe_missing_ring
-from multicast_harness._internal.workflows.rehearsal.ordering.assessments import assessment_of
-from multicast_harness._internal.workflows.rehearsal.ordering.search import Goal, OrderSearch
-from multicast_harness._internal.workflows.rehearsal.ordering.steps import StepAction, final_state
-from multicast_harness._internal.workflows.rehearsal.ordering.syntax import StepParser
-from multicast_harness._internal.workflows.rehearsal.ordering.transients import LINK_RESTART_S
 from multicast_harness._internal.workflows.rehearsal.rehearser import (
     ProcedureTrial,
     RehearsalOutcome,

@@ -1,0 +1,1 @@
+"""Turn a change to a site into ordered steps and their commands, for rehearsals and diagnoses."""

@@ -1,0 +1,12 @@
+"""The instructions for the steps that change, start or stop the cluster software."""
+
+from multicast_harness._internal.workflows.procedures.instructions.cluster.checks import (
+    health_blocks,
+    health_checks,
+)
+from multicast_harness._internal.workflows.procedures.instructions.cluster.writer import (
+    cluster_instructions,
+    with_firewall_stopped,
+)
+
+__all__ = ["cluster_instructions", "health_blocks", "health_checks", "with_firewall_stopped"]

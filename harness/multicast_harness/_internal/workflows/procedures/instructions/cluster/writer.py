@@ -1,0 +1,271 @@
+"""Select the instructions for each part of a step that concerns the cluster software or the power."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from multicast_harness._internal.scenario.cluster_config.editing import with_version
+from multicast_harness._internal.site.cluster import ClusterConfig
+from multicast_harness._internal.text import join_names
+from multicast_harness._internal.workflows.needs.state import SiteState
+from multicast_harness._internal.workflows.procedures.instructions.cluster import (
+    local_files,
+    services,
+    shared_file,
+)
+from multicast_harness._internal.workflows.procedures.instructions.cluster.applications import (
+    application_instructions,
+)
+from multicast_harness._internal.workflows.procedures.instructions.cluster.checks import (
+    LONG_WAIT_S,
+    WAIT_S,
+    await_block,
+    health_blocks,
+    loaded_conditions,
+)
+from multicast_harness._internal.workflows.procedures.instructions.model import (
+    CommandBlock,
+    CommandKind,
+    Instructions,
+)
+from multicast_harness._internal.workflows.procedures.ordering import proxmox
+from multicast_harness._internal.workflows.procedures.ordering.steps import (
+    StepAction,
+    StepTransition,
+    perform,
+    perform_in_turn,
+    with_undo_versions,
+)
+
+
+def cluster_instructions(transition: StepTransition) -> Instructions:
+    """Return the instructions for a step that only concerns the cluster software or the power of devices."""
+    if transition.is_impossible:
+        return Instructions(obstacles=transition.remarks[-1:])
+    if not transition.undo_version:
+        (transition,) = with_undo_versions([transition])
+    instructions = Instructions()
+    parts = perform_in_turn(transition)
+    for part in parts:
+        instructions = instructions.then(_part_instructions(part))
+        # A node must have joined before the next part begins. The checks of the step follow the last part.
+        if part is not parts[-1] and part.step.devices(StepAction.RESTART, StepAction.START):
+            wait = Instructions(commands=tuple(health_blocks(part.after)))
+            instructions = instructions.then(wait)
+    return instructions
+
+
+def _part_instructions(part: StepTransition) -> Instructions:
+    writers = {
+        StepAction.COPY: local_files.copy_instructions,
+        StepAction.RELOAD: local_files.reload_instructions,
+        StepAction.DISTRIBUTE: shared_file.distribute_instructions,
+        StepAction.SERVICES: application_instructions,
+        StepAction.DISARM: _fencing,
+        StepAction.ARM: _fencing,
+        StepAction.STOP: _stop,
+        StepAction.POWER_OFF: _stop,
+        StepAction.RESTART: _restart,
+        StepAction.START: _start,
+        StepAction.POWER_ON: _start,
+    }
+    # The operations of one part belong together, so they all have the same writer.
+    write = writers[part.step.operations[0].action]
+    return write(part)
+
+
+def _fencing(part: StepTransition) -> Instructions:
+    before, after = part.before, part.after
+    checks = [await_block([node], services.fencing_conditions(after)) for node in after.running]
+    return Instructions(
+        commands=tuple(services.fencing_blocks(after, before)),
+        checks=tuple(checks),
+        undo=tuple(services.fencing_blocks(before, after)),
+    )
+
+
+def _stop(part: StepTransition) -> Instructions:
+    """Return the instructions that stop corosync on some nodes, or that turn some devices off."""
+    before, after, step = part.before, part.after, part.step
+    stopped = step.devices(StepAction.STOP)
+    switched_off = step.devices(StepAction.POWER_OFF)
+    is_restart = after.lasts_s is not None
+    commands = services.stop_blocks(before, stopped)
+    commands += _power_off_blocks(before, switched_off, restarts=is_restart)
+
+    still_powered = [node for node in stopped if node not in after.off]
+    checks = [await_block([node], services.stopped_conditions(after)) for node in still_powered]
+    return Instructions(commands=tuple(commands), checks=tuple(checks), undo=tuple(_stop_undo(part)))
+
+
+def _stop_undo(part: StepTransition) -> list[CommandBlock]:
+    """Return the blocks that turn the devices on again, and start corosync with its earlier settings."""
+    before, after = part.before, part.after
+    switched_off = part.step.devices(StepAction.POWER_OFF)
+    blocks = _power_on_blocks(before, switched_off, restarts=False)
+
+    no_longer_running = [node for node in before.running if node not in after.running]
+    starts = services.start_blocks(before, no_longer_running, earlier=after)
+    blocks += local_files.with_earlier_files(part, _earlier_configs(part, no_longer_running), starts)
+    limit_s = LONG_WAIT_S if switched_off else WAIT_S
+    blocks += health_blocks(before, limit_s)
+    return blocks
+
+
+def _start(part: StepTransition) -> Instructions:
+    """Return the instructions that turn some devices on, or that start corosync on some nodes."""
+    before, after, step = part.before, part.after, part.step
+    nodes = step.devices(StepAction.START, StepAction.RESTART)
+    switched_on = step.devices(StepAction.POWER_ON)
+    is_restart = before.lasts_s is not None
+    commands = _power_on_blocks(after, switched_on, restarts=is_restart)
+    if any(proxmox.must_join(before, node) for node in nodes):
+        commands += _join_blocks(part)
+    else:
+        for node in nodes:
+            if node not in before.members:
+                commands += local_files.key_blocks(before, node, after.files[node])
+        commands += services.start_blocks(after, nodes, earlier=before)
+
+    already_powered = [node for node in nodes if node not in switched_on]
+    undo = services.stop_blocks(after, already_powered)
+    undo += _power_off_blocks(after, switched_on, restarts=False)
+    return Instructions(commands=tuple(commands), checks=_started_checks(part, nodes), undo=tuple(undo))
+
+
+def _join_blocks(part: StepTransition) -> list[CommandBlock]:
+    """Return the blocks that start some nodes of Proxmox VE, of which the new ones join one at a time."""
+    blocks = []
+    # The nodes get power before any of them starts, so the first state already includes that operation.
+    state = replace(part.before, off=part.after.off)
+    for operation in part.step.operations:
+        if operation.action is StepAction.POWER_ON:
+            continue
+        step_for_node = replace(part.step, operations=(operation,))
+        transition = perform(state, step_for_node)
+        if proxmox.must_join(state, operation.device):
+            blocks += shared_file.join_blocks(transition, operation.device)
+        else:
+            blocks += services.start_blocks(transition.after, [operation.device], state)
+        blocks += health_blocks(transition.after)
+        state = transition.after
+    return blocks
+
+
+def _restart(part: StepTransition) -> Instructions:
+    """Return the instructions that restart corosync on one node, or start it if it is not running."""
+    before, after = part.before, part.after
+    (node,) = part.step.devices(StepAction.RESTART)
+    if node not in before.running:
+        return _start(part)
+    # A restart may change no setting, so it records the new process for the check.
+    pid_file = f"/run/mcast-restart-{_state_number(before)}"
+    record_process = f"pidof corosync > {pid_file}"
+    is_recorded_process = f"pidof corosync | cmp -s - {pid_file}"
+    restart = services.restart_block(after, node, earlier=before)
+    return Instructions(
+        commands=(replace(restart, lines=(*restart.lines, record_process)),),
+        checks=_started_checks(part, [node], further=[is_recorded_process]),
+        undo=tuple(_restart_undo(part, node)),
+    )
+
+
+def _restart_undo(part: StepTransition, node: str) -> list[CommandBlock]:
+    """Return the blocks that make a restarted node run its earlier settings again."""
+    before, after = part.before, part.after
+    if node in after.running:
+        starts = [services.restart_block(before, node, earlier=after)]
+    else:  # Corosync has exited after the restart.
+        starts = services.start_blocks(before, [node], earlier=after)
+    blocks = local_files.with_earlier_files(part, _earlier_configs(part, [node]), starts)
+    return [*blocks, *health_blocks(before)]
+
+
+def _state_number(state: SiteState) -> int:
+    """Return a number that differs for each state of a rollout."""
+    number = 1
+    while state.previous is not None:
+        state = state.previous
+        number += 1
+    return number
+
+
+def _earlier_configs(part: StepTransition, nodes: Sequence[str]) -> dict[str, ClusterConfig]:
+    """Return the settings that some nodes ran before a step, with a version with which they can join."""
+    configs = {}
+    for node in nodes:
+        earlier = part.before.running[node]
+        # Corosync exits if it meets a higher version than its own.
+        configs_in_cluster = (earlier, part.after.files[node], *part.after.running.values())
+        versions = [config.version for config in configs_in_cluster if config.version]
+        configs[node] = with_version(earlier, max(versions, default=None))
+    return configs
+
+
+def _started_checks(
+    part: StepTransition, nodes: Sequence[str], further: Sequence[str] = ()
+) -> tuple[CommandBlock, ...]:
+    """Return the checks that some nodes run their new settings and services, after ``further`` conditions."""
+    checks = []
+    for node in nodes:
+        config = part.after.running.get(node)
+        if config is None:
+            continue  # Corosync has exited again.
+        conditions = list(further)
+        conditions += loaded_conditions(node, part.before.last_running(node), config)
+        conditions += services.started_conditions(part.after)
+        checks.append(await_block([node], conditions))
+    return tuple(checks)
+
+
+def _power_off_blocks(state: SiteState, devices: Sequence[str], *, restarts: bool) -> list[CommandBlock]:
+    """Return the commands that shut down or reboot the nodes, and a manual action for the other devices."""
+    nodes = [name for name in devices if name in state.setting.nodes]
+    command = "reboot" if restarts else "poweroff"
+    if services.Stack.of(state) is not services.Stack.CMAN:
+        command = f"systemctl {command}"
+    blocks = services.shutdown_blocks(state, nodes, command)
+    if blocks and state.setting.is_proxmox:
+        note = "This stops the guests, so first migrate those that must keep running."
+        blocks[0] = replace(blocks[0], notes=(note, *blocks[0].notes))
+    others = [name for name in devices if name not in nodes]
+    if others:
+        verb = "Restart" if restarts else "Switch off"
+        line = f"{verb} {join_names(others)}."
+        blocks.append(CommandBlock(devices=tuple(others), lines=(line,), kind=CommandKind.MANUAL))
+    return blocks
+
+
+def _power_on_blocks(state: SiteState, devices: Sequence[str], *, restarts: bool) -> list[CommandBlock]:
+    """Return the blocks that bring some devices back, so that their HA services are as in state."""
+    if not devices:
+        return []
+    names = join_names(devices)
+    line = f"Wait for the restart of {names}." if restarts else f"Switch on {names}, and wait for the boot."
+    blocks = [CommandBlock(devices=tuple(devices), lines=(line,), kind=CommandKind.MANUAL)]
+    nodes = tuple(name for name in devices if name in state.running)
+    # The HA services of Proxmox VE start at boot.
+    must_stop_ha = not state.is_armed and services.Stack.of(state) is services.Stack.PROXMOX
+    if nodes and must_stop_ha:
+        blocks.append(
+            CommandBlock(devices=nodes, lines=("systemctl stop pve-ha-lrm", "systemctl stop pve-ha-crm"))
+        )
+    return blocks
+
+
+def with_firewall_stopped(transition: StepTransition, instructions: Instructions) -> Instructions:
+    """Stop the firewall of Proxmox VE around a step's commands, if /etc/pve is read-only because of it."""
+    nodes = transition.unfiltered
+    if not nodes:
+        return instructions
+    note = "The firewall keeps /etc/pve read-only. These nodes have no firewall until the end of the step."
+    stop = CommandBlock(devices=nodes, lines=("pve-firewall stop",), notes=(note,))
+    start = CommandBlock(devices=nodes, lines=("pve-firewall start",))
+    without_firewall = replace(transition.before, unfiltered=frozenset(nodes), previous=transition.before)
+    return replace(
+        instructions,
+        commands=(stop, *health_blocks(without_firewall), *instructions.commands, start),
+        checks=(*instructions.checks, await_block(nodes, ["pve-firewall status | grep -q running"])),
+        undo=(stop, *instructions.undo, start),
+    )

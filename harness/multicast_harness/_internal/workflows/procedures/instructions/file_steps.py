@@ -1,0 +1,96 @@
+"""Combine the installation of some files with the commands that load them."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+
+from multicast_harness._internal.site.host_files import HostFile
+from multicast_harness._internal.workflows.procedures.instructions.files import (
+    FileChange,
+    change_lines,
+    check_lines,
+    file_notes,
+    file_obstacles,
+    step_file,
+    undo_lines,
+)
+from multicast_harness._internal.workflows.procedures.instructions.kernel_checks import with_functions
+from multicast_harness._internal.workflows.procedures.instructions.model import CommandBlock, Instructions
+
+_SURVIVE_HANGUP = "trap '' HUP  # continue if the SSH session is lost"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Loading:
+    """The commands that make a host use its files.
+
+    ``probe`` fails unless the host has the tool, and ``guards`` test further conditions. ``before`` runs when
+    the files have been compared, but are not installed yet. ``after`` runs when they are installed.
+    """
+
+    probe: str = ""
+    guards: Sequence[str] = ()
+    before: Sequence[str] = ()
+    after: Sequence[str] = ()
+    notes: tuple[str, ...] = ()
+    is_tested: bool = True
+
+
+def changed_files(old: Sequence[HostFile], new: Sequence[HostFile]) -> Iterator[FileChange]:
+    """Yield the files with known paths whose settings differ between two versions of a host."""
+    old_texts = {file.path: file.text for file in old}
+    new_files = {file.path: file for file in new}
+    for path in sorted({*old_texts, *new_files}):
+        if not path:
+            continue
+        change = FileChange(path=path, old=old_texts.get(path), new=None)
+        if path in new_files:
+            change = replace(change, new=new_files[path].text, source=new_files[path].name)
+        # Comparing the texts first saves parsing the unchanged files.
+        if change.old != change.new and change.has_effect:
+            yield change
+
+
+def file_instructions(
+    device: str, changes: Sequence[FileChange], forward: Loading, backward: Loading, checks: Sequence[str]
+) -> Instructions:
+    """Return the instructions that install and load some files. ``checks`` test the running system."""
+    notes: list[str] = []
+    obstacles: list[str] = []
+    file_checks: list[str] = []
+    for change in changes:
+        notes += file_notes(change)
+        obstacles += file_obstacles(change)
+        file_checks += check_lines(change)
+    commands = CommandBlock(
+        devices=(device,),
+        lines=_block(forward, change_lines(changes, forward.before)),
+        notes=(*notes, *forward.notes),
+        files=tuple(map(step_file, changes)),
+        is_tested=forward.is_tested,
+    )
+    undo = CommandBlock(
+        devices=(device,),
+        lines=_block(backward, undo_lines(changes, backward.before)),
+        notes=backward.notes,
+        is_tested=backward.is_tested,
+    )
+    check = CommandBlock(devices=(device,), lines=(*file_checks, *with_functions(checks)))
+    return Instructions(commands=(commands,), checks=(check,), undo=(undo,), obstacles=tuple(obstacles))
+
+
+def _block(loading: Loading, installation: Sequence[str]) -> tuple[str, ...]:
+    """Return the lines that test a host, run the commands in ``installation``, and load the files."""
+    lines = [_SURVIVE_HANGUP]
+    if loading.probe:
+        # The probe either looks up the program or its unit, or runs the program itself.
+        without_lookup = re.sub(r"^(?:command -v|systemctl is-active) ", "", loading.probe)
+        program = without_lookup.split()[0]
+        failure = f'{{ echo "this host does not use {program}" >&2; false; }}'
+        lines.append(f"{loading.probe} >/dev/null || {failure}")
+    lines += (*loading.guards, *installation)
+    if loading.after:
+        lines += ("# Activate.", *loading.after)
+    return tuple(lines)

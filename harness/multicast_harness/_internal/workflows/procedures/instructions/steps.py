@@ -1,0 +1,203 @@
+"""Combine the instructions for the operations of a step."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
+from itertools import groupby
+
+from multicast_harness._internal.workflows.needs.state import SiteState
+from multicast_harness._internal.workflows.procedures.instructions.cluster import (
+    cluster_instructions,
+    health_blocks,
+    health_checks,
+    with_firewall_stopped,
+)
+from multicast_harness._internal.workflows.procedures.instructions.console import with_console_notes
+from multicast_harness._internal.workflows.procedures.instructions.firewalls import firewall_instructions
+from multicast_harness._internal.workflows.procedures.instructions.model import (
+    CommandBlock,
+    CommandKind,
+    Instructions,
+)
+from multicast_harness._internal.workflows.procedures.instructions.networks import network_instructions
+from multicast_harness._internal.workflows.procedures.instructions.switches import switch_instructions
+from multicast_harness._internal.workflows.procedures.ordering.assessments import assessment_of
+from multicast_harness._internal.workflows.procedures.ordering.steps import (
+    Operation,
+    StepAction,
+    StepTransition,
+    perform,
+)
+
+_Writer = Callable[[StepTransition], Instructions]
+_CONNECTIVITY_ACTIONS = (StepAction.SWITCH, StepAction.NETWORK, StepAction.CABLES, StepAction.FIREWALL)
+_FUNCTION = re.compile(r"(?P<name>\w+)\(\) \{ .* \}")
+"""Matches the definition of a shell function on one line."""
+_UNTESTED = re.compile(
+    r"\b(?:pvecm (?:add|delnode|qdevice)|pcs cluster node clear|crm_node|corosync-qdevice-net-certutil"
+    r"|cman_tool|fence_tool|service (?:cman|rgmanager)|ceph --connect-timeout|ovs-(?:vsctl|appctl)"
+    r"|systemctl [\w -]+ keepalived|scp -rp)\b"
+)
+"""Matches the generated commands that the runbook benchmark has never run with the real program."""
+
+
+def step_instructions(transition: StepTransition, working: frozenset[str] = frozenset()) -> Instructions:
+    """Return the commands that perform, check and undo a step.
+
+    ``working`` names the nodes that a lab has shown to form one membership with quorum after the step.
+    """
+    instructions = Instructions()
+    for write, part in _split_by_writer(transition):
+        numbered_part = replace(part, undo_version=transition.undo_version)
+        instructions = instructions.then(write(numbered_part))
+    instructions = with_firewall_stopped(transition, instructions)
+
+    commands = _merged(instructions.commands)
+    undo = _merged([*instructions.undo, *_recovery_wait(transition)])
+    checks = _merged([*instructions.checks, *health_checks(transition, working)])
+
+    before, after = transition.before, transition.after
+    partial_states = list(_partial_states(transition))
+    commands_with_notes = with_console_notes(commands, before, later=[*partial_states, after])
+    undo_with_notes = with_console_notes(undo, after, later=[*partial_states, before])
+    return replace(
+        instructions,
+        commands=_as_pasted(commands_with_notes),
+        checks=_as_pasted(_joined_checks(checks)),
+        undo=_as_pasted(undo_with_notes),
+    )
+
+
+def _recovery_wait(transition: StepTransition) -> list[CommandBlock]:
+    """Return the blocks that end an undo, so that the next undo does not remove a path too early."""
+    # The undo of a cluster step has its own wait. The undo of a repair has no recovery to wait for.
+    operations = transition.step.operations
+    if not operations or _writer(operations[0]) is cluster_instructions:
+        return []
+    if not assessment_of(transition.before).membership.is_whole:
+        return []
+    return health_blocks(transition.before)
+
+
+def _split_by_writer(transition: StepTransition) -> Iterator[tuple[_Writer, StepTransition]]:
+    """Yield each run of operations that has the same writer, as a step of its own."""
+    runs = []
+    for write, run in groupby(transition.step.operations, _writer):
+        runs.append((write, tuple(run)))
+    if len(runs) == 1:
+        write, _ = runs[0]
+        yield write, transition
+        return
+    state = transition.before
+    for write, operations in runs:
+        part = perform(state, replace(transition.step, operations=operations))
+        yield write, part
+        state = part.after
+
+
+def _writer(operation: Operation) -> _Writer:
+    match operation.action:
+        case StepAction.SWITCH:
+            return switch_instructions
+        case StepAction.NETWORK:
+            return network_instructions
+        case StepAction.CABLES:
+            return _cable_instructions
+        case StepAction.FIREWALL | StepAction.SHARED_FIREWALL:
+            return firewall_instructions
+        case _:
+            return cluster_instructions
+
+
+def _cable_instructions(transition: StepTransition) -> Instructions:
+    before, after = transition.before, transition.after
+    return Instructions(commands=_cable_moves(before, after), undo=_cable_moves(after, before))
+
+
+def _cable_moves(before: SiteState, after: SiteState) -> tuple[CommandBlock, ...]:
+    moves = []
+    for card, cable in after.cables.items():
+        if cable != before.cables[card]:
+            line = f"Connect {card.name} to {cable.port} on {cable.switch}."
+            moves.append(CommandBlock(devices=(card.host,), lines=(line,), kind=CommandKind.MANUAL))
+    return tuple(moves)
+
+
+def _partial_states(transition: StepTransition) -> Iterator[SiteState]:
+    """Yield the states within a step, because an operator enters its commands on one device at a time."""
+    operations = transition.step.operations
+    for count, operation in enumerate(operations[:-1], 1):
+        if operation.action in _CONNECTIVITY_ACTIONS:
+            step_so_far = replace(transition.step, operations=operations[:count])
+            yield perform(transition.before, step_so_far).after
+
+
+def _merged(blocks: Sequence[CommandBlock]) -> list[CommandBlock]:
+    """Join consecutive blocks that differ only in their devices, and drop the empty blocks."""
+    merged: list[CommandBlock] = []
+    for block in blocks:
+        if not block.lines:
+            continue
+        if merged and _differ_only_in_devices(merged[-1], block):
+            devices = dict.fromkeys((*merged[-1].devices, *block.devices))
+            merged[-1] = replace(block, devices=tuple(devices))
+        else:
+            merged.append(block)
+    return merged
+
+
+def _differ_only_in_devices(first: CommandBlock, second: CommandBlock) -> bool:
+    return replace(first, devices=second.devices) == second
+
+
+def _joined_checks(blocks: Sequence[CommandBlock]) -> list[CommandBlock]:
+    """Join consecutive checks for the same hosts, so that the operator pastes fewer blocks."""
+    joined: list[CommandBlock] = []
+    for block in blocks:
+        if joined and _are_for_same_shells(joined[-1], block):
+            last = joined[-1]
+            lines = _without_repeated_functions((*last.lines, *block.lines))
+            joined[-1] = replace(last, lines=lines, notes=(*last.notes, *block.notes))
+        else:
+            joined.append(block)
+    return joined
+
+
+def _are_for_same_shells(first: CommandBlock, second: CommandBlock) -> bool:
+    are_shell_blocks = first.kind is CommandKind.SHELL and second.kind is CommandKind.SHELL
+    return are_shell_blocks and first.devices == second.devices
+
+
+def _without_repeated_functions(lines: Sequence[str]) -> tuple[str, ...]:
+    """Drop each definition of a shell function that repeats the definition which is already in effect."""
+    remaining_lines = []
+    definitions: dict[str, str] = {}
+    for line in lines:
+        if match := _FUNCTION.fullmatch(line):
+            if definitions.get(match["name"]) == line:
+                continue
+            definitions[match["name"]] = line
+        remaining_lines.append(line)
+    return tuple(remaining_lines)
+
+
+def _as_pasted(blocks: Sequence[CommandBlock]) -> tuple[CommandBlock, ...]:
+    """Put each block of several shell commands into a subshell that stops at a failure, or prints OK.
+
+    The shell reads the whole block before it runs the first command, and a failure does not end the session.
+    A block with an untested command is marked.
+    """
+    wrapped = []
+    for block in blocks:
+        if block.kind is not CommandKind.SHELL:
+            wrapped.append(block)
+            continue
+        lines = block.lines
+        if len(lines) > 1:
+            lines = ("( set -e", *lines, "echo OK", ")")
+        has_untested_command = any(_UNTESTED.search(line) for line in lines)
+        is_tested = block.is_tested and not has_untested_command
+        wrapped.append(replace(block, lines=lines, is_tested=is_tested))
+    return tuple(wrapped)
