@@ -9,8 +9,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
+from multicast_harness._internal.analysis.verdicts.phrases import listed
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.reporting.summary import Summary
@@ -19,6 +20,8 @@ from multicast_harness._internal.site.changes import SiteChange
 
 if TYPE_CHECKING:
     from multicast_harness._internal.plan.types.model import Plan
+
+_MAX_DEVICES = 8
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -273,13 +276,59 @@ class FixStep:
     notes: tuple[str, ...] = ()
 
 
+class LineKind(StrEnum):
+    """The meaning of a line in the outline of a fix."""
+
+    RUN = "run"
+    EDIT = "edit"
+    """The path of a file, which its changed lines follow."""
+    CHANGE = "change"
+    WAIT = "wait"
+    SAVE = "persist"
+    """A command that saves the configuration of a switch, for use when the fix has worked."""
+    NOTE = "note"
+
+
+class FixLine(NamedTuple):
+    """A line in the outline of a fix."""
+
+    kind: LineKind
+    text: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FixAction:
+    """The commands and edits for some devices. If ``is_in_turn`` is true, one device follows the other."""
+
+    devices: tuple[str, ...]
+    lines: tuple[FixLine, ...]
+    is_in_turn: bool = False
+
+    @property
+    def place(self) -> str:
+        """The devices as a phrase."""
+        return f"on {listed(self.devices, most=_MAX_DEVICES)}{', one at a time' if self.is_in_turn else ''}"
+
+    @property
+    def script(self) -> list[str]:
+        """The lines without the notes. Any line that is not a command is a comment."""
+        prefixes = {
+            LineKind.RUN: "",
+            LineKind.EDIT: "# edit ",
+            LineKind.CHANGE: "#   ",
+            LineKind.WAIT: "# wait ",
+            LineKind.SAVE: "# when the fix has worked: ",
+        }
+        return [f"{prefixes[line.kind]}{line.text}" for line in self.lines if line.kind in prefixes]
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class CaseFix:
     """The recommended fix.
 
     ``is_verified`` is True only if the model or the replica, as ``tested_in`` specifies, reproduces the
     symptom without the fix and passes with it. ``remaining`` names the diagnosed faults that the fix does
-    not cover.
+    not cover. If the ``steps`` are those of a runbook, ``outline`` has them without guards and checks.
     """
 
     text: str
@@ -288,6 +337,7 @@ class CaseFix:
     notes: tuple[str, ...] = ()
     remaining: tuple[str, ...] = ()
     tested_in: str = "model"
+    outline: tuple[FixAction, ...] = ()
     change: SiteChange = field(default_factory=SiteChange)
 
 

@@ -28,7 +28,7 @@ from multicast_harness._internal.site.changes import (
 from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import read_snapshots
 from multicast_harness._internal.workflows.needs.versions import resolve_versions
 from multicast_harness._internal.workflows.planned.apply import apply_change
-from multicast_harness._internal.workflows.rehearsal.recorded_state import with_recorded_state
+from multicast_harness._internal.workflows.procedures.recorded_state import with_recorded_state
 
 pytestmark = pytest.mark.slow
 

@@ -5,9 +5,9 @@ import json
 import pytest
 from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.workflows.needs.versions import resolve_versions
+from multicast_harness._internal.workflows.procedures.recorded_state import with_recorded_state
 from multicast_harness._internal.workflows.rehearsal.host_links import host_table
 from multicast_harness._internal.workflows.rehearsal.links import LinkTable, reconcile
-from multicast_harness._internal.workflows.rehearsal.recorded_state import with_recorded_state
 
 from tests.rehearsed_hosts import stanza
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import textwrap
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+from itertools import groupby
 
 from multicast_harness._internal.analysis.verdicts.phrases import listed
 from multicast_harness._internal.assumptions import MAX_SHOWN, summarize
@@ -12,9 +14,12 @@ from multicast_harness._internal.reporting.case import (
     CaseCause,
     CaseEvent,
     CaseEvidence,
+    CaseFix,
     CaseReport,
     Check,
+    FixAction,
     FixStep,
+    LineKind,
 )
 from multicast_harness._internal.reporting.text.colour import Painter
 from multicast_harness._internal.terminal import MAX_PROSE_WIDTH, wrap
@@ -26,6 +31,7 @@ _MAX_QUOTE_LENGTH = 160
 _MAX_OTHERS = 4
 _MAX_EVENTS = 8
 _MAX_STEPS = 4
+_MAX_CHANGED_LINES = 12
 _MAX_UNEXPLAINED = 12
 _STATED_AS_TRAFFIC = "needs-no-multicast"
 _USE_ALL = "use --all to list them"
@@ -38,9 +44,11 @@ def case_lines(report: CaseReport, painter: Painter, *, wants_all: bool) -> Iter
     lines = wrap("Cause:  ", summary.cause)
     yield from map(painter.wrong, lines) if report.exit_code is ExitCode.FAILED else lines
     yield from wrap("Action: ", summary.action)
-    findings = (_coinciding, _causes, _distinction, _timeline)
-    sections = (*findings, _model, _replica, _incident, _fix, _scope, _assumptions)
-    for section in sections:
+    findings = (_coinciding, _causes, _distinction, _timeline, _model, _replica, _incident)
+    # The commands belong on the first screen, unless the cause has to be confirmed first.
+    is_settled = report.fix is not None and bool(report.fix.steps) and report.distinguish is None
+    sections = (_fix, *findings) if is_settled else (*findings, _fix)
+    for section in (*sections, _scope, _assumptions):
         if lines := list(section(report, wants_all)):
             yield ""
             yield from lines
@@ -199,23 +207,51 @@ def _incident(report: CaseReport, wants_all: bool) -> Iterator[str]:
 
 def _fix(report: CaseReport, wants_all: bool) -> Iterator[str]:
     fix = report.fix
-    if fix is None:
-        return
+    if fix is None or (fix.text in report.summary.action and not (fix.steps or fix.notes)):
+        return  # The summary has already stated all that is known.
     condition = ", if the first cause is confirmed" if report.distinguish is not None else ""
     proof = f"verified in the {fix.tested_in}" if fix.is_verified else "not verified"
     yield f"Fix ({proof}{condition}):"
-    yield from wrap("  ", fix.text)
-    count = _first(fix.steps, _MAX_STEPS, wants_all)
-    for step in fix.steps[:count]:
-        yield from _step(step, "" if step.text == fix.text else step.text)
-    if count < len(fix.steps):
-        yield f"  and {len(fix.steps) - count} more steps; {_USE_ALL}"
+    if fix.text not in report.summary.action:
+        yield from wrap("  ", fix.text)
+    for action in fix.outline:
+        yield f"  {action.place}:"
+        yield from _action_lines(action, wants_all)
+    if not fix.outline:
+        yield from _steps(fix, wants_all)
     for fault in fix.remaining:
         yield from wrap("  not covered: ", fault)
     for note in fix.notes:
         yield from wrap("  note: ", note)
     if fix.steps and not report.is_fix_requested:
         yield from wrap("  next: ", fix.change.describe())
+
+
+def _action_lines(action: FixAction, wants_all: bool) -> Iterator[str]:
+    """Yield the lines of an action, with a label before each run of lines of the same kind."""
+    for kind, group in groupby(action.lines, key=lambda line: line.kind):
+        texts = [line.text for line in group]
+        label = f"    {'' if kind is LineKind.CHANGE else kind:<8}"
+        if kind is LineKind.NOTE:
+            yield from wrap(label, " ".join(texts))
+            continue
+        count = _first(texts, _MAX_CHANGED_LINES, wants_all or kind is not LineKind.CHANGE)
+        for index, text in enumerate(texts[:count]):
+            yield f"{' ' * len(label) if index else label}{text}"
+        if count < len(texts):
+            yield f"{' ' * len(label)}and {len(texts) - count} more lines; {_USE_ALL}"
+
+
+def _steps(fix: CaseFix, wants_all: bool) -> Iterator[str]:
+    """Yield the steps of a fix that has no outline. Equal steps on several devices are shown once."""
+    steps = []
+    for common, group in groupby(fix.steps, key=lambda step: replace(step, device="")):
+        steps.append(replace(common, device=listed(step.device for step in group)))
+    count = _first(steps, _MAX_STEPS, wants_all)
+    for step in steps[:count]:
+        yield from _step(step, "" if step.text == fix.text else step.text)
+    if count < len(steps):
+        yield f"  and {len(steps) - count} more steps; {_USE_ALL}"
 
 
 def _step(step: FixStep, text: str) -> Iterator[str]:

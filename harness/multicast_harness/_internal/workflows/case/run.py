@@ -18,6 +18,7 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.reporting.case import (
     CaseFix,
     CaseReport,
+    FixAction,
     IncidentReport,
     ReplicaReport,
     ReplicaStatus,
@@ -278,6 +279,10 @@ class _LabStages:
         else:
             fix, reading = complete()
         fix = fix if replay is None else replay.complete_fix(fix)
+        if fix is not None and not fix.change.obstacles and self.within_s:
+            from multicast_harness._internal.workflows.case.fix_procedure import with_procedure  # noqa: PLC0415  loads the change check
+
+            fix = with_procedure(fix, self.site, self.on_progress)
         report = build_report(reading, index.timeline, self.observed, simulation.reproduction, fix)
         # The diagnosis summarises these lines in one assumption.
         harmless = {(at.source, at.line) for at in index.derived(harmless_rate_limits)}
@@ -401,10 +406,16 @@ def _fix_data(fix: CaseFix) -> dict[str, Any]:
         "verified": fix.is_verified,
         "tested_in": fix.tested_in,
         "steps": steps,
+        "outline": [_action_data(action) for action in fix.outline],
         "notes": list(fix.notes),
         "remaining": list(fix.remaining),
         "change": fix.change.as_data(),
     }
+
+
+def _action_data(action: FixAction) -> dict[str, Any]:
+    lines = [{"kind": line.kind.value, "text": line.text} for line in action.lines]
+    return {"devices": list(action.devices), "in_turn": action.is_in_turn, "lines": lines}
 
 
 def _incident_data(incident: IncidentReport) -> dict[str, Any]:

@@ -29,13 +29,13 @@ from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.needs.versions import resolve_versions
 from multicast_harness._internal.workflows.procedures.ordering.procedures import RolloutProcedure
 from multicast_harness._internal.workflows.procedures.ordering.syntax import StepParser
+from multicast_harness._internal.workflows.procedures.recorded_state import with_recorded_state
 from multicast_harness._internal.workflows.rehearsal import ticket_steps
 from multicast_harness._internal.workflows.rehearsal.given_steps import StepLine, given_procedure
 from multicast_harness._internal.workflows.rehearsal.intermediate_states import (
     IntermediateState,
     reject_idle_steps,
 )
-from multicast_harness._internal.workflows.rehearsal.recorded_state import with_recorded_state
 from multicast_harness._internal.workflows.tickets.check import CommandFile
 
 

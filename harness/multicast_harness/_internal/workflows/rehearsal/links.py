@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
+from multicast_harness._internal.ingest.draft.site_network.hosts import WHOLE_HOST
 from multicast_harness._internal.site.host_settings.defaults import KERNEL_DEFAULTS
 from multicast_harness._internal.site.host_settings.options import BOND_DELAYS
 from multicast_harness._internal.site.hosts import BRIDGE_PORT
@@ -22,8 +23,6 @@ Options = Mapping[str, str]
 
 _FLAG_DEFAULTS = {"multicast": "on", "allmulticast": "off"}
 _QUERIER = "mcast_querier"
-WHOLE_HOST = ""
-"""The key in ``LinkTable.setup`` of the commands that belong to no interface."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

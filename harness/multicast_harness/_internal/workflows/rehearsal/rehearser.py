@@ -6,7 +6,6 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import NamedTuple
 
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.verdicts.assumptions import Selector
@@ -19,15 +18,16 @@ from multicast_harness._internal.workflows.needs.assessment import NeedResult
 from multicast_harness._internal.workflows.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.needs.state import SiteState
+from multicast_harness._internal.workflows.procedures.ordering.candidates import (
+    Alternative,
+    alternatives,
+    best_order,
+)
 from multicast_harness._internal.workflows.procedures.ordering.procedures import (
     RolloutProcedure,
     find_rollback,
-    with_device_removed,
-    with_full_stop,
-    with_temporary_link,
 )
-from multicast_harness._internal.workflows.procedures.ordering.search import Goal, OrderSearch
-from multicast_harness._internal.workflows.procedures.ordering.steps import final_state, with_undo_versions
+from multicast_harness._internal.workflows.procedures.ordering.steps import with_undo_versions
 from multicast_harness._internal.workflows.procedures.ordering.syntax import StepParser
 from multicast_harness._internal.workflows.rehearsal.given_steps import with_shared_copy
 from multicast_harness._internal.workflows.rehearsal.known_limits import load_assumptions
@@ -111,16 +111,6 @@ class RehearsalOutcome:
         return self.offered or self.main
 
 
-class _Alternative(NamedTuple):
-    """A procedure to try if the first one fails.
-
-    ``is_order`` is true if it needs no extra measure, such as a temporary link or a stop of all nodes.
-    """
-
-    procedure: RolloutProcedure
-    is_order: bool
-
-
 class Rehearser:
     """Predicts procedures, and then rehearses them. ``can_fence`` enables real fencing.
 
@@ -138,18 +128,18 @@ class Rehearser:
     ) -> None:
         self._parser, self._given, self._on_progress = parser, given, on_progress
         self._can_fence, self._accepts_degraded = can_fence, accepts_degraded
-        self._start, self._goal = parser.old, Goal.of(parser.new)
+        self._start = parser.old
         self._runs: ScenarioRuns | None = None
         self._predictions: dict[tuple[str, ...], ProcedureTrial] = {}
         self._trials: dict[tuple[str, ...], ProcedureTrial] = {}
         if given is None:
             on_progress("searching for a safe order")
-            self._first_procedure, has_order = self._search(stops_nodes=False)
+            self._first_procedure, has_order = best_order(parser)
         else:
             self._first_procedure = with_shared_copy(given)
             has_order = True  # No search has ruled out a safe order.
-        self._found_alternatives: list[_Alternative] = []
-        self._further_alternatives = self._alternatives(has_order=has_order)
+        self._found_alternatives: list[Alternative] = []
+        self._further_alternatives = alternatives(parser, has_order=has_order, on_progress=on_progress)
 
     def use_labs(self, runs: ScenarioRuns) -> None:
         """Rehearse all further procedures in labs."""
@@ -204,48 +194,12 @@ class Rehearser:
             observed[number] = self._observe(rollback, f"the way back from step {number}")
         return observed
 
-    def _search(self, *, stops_nodes: bool) -> tuple[RolloutProcedure, bool]:
-        """Return the best order, and whether the model considers it safe."""
-        order = OrderSearch(self._parser, self._goal, stops_nodes=stops_nodes).run(self._start)
-        transitions = list(order.transitions)
-        if order.harm:  # The replica decides, so the order is completed despite the prediction.
-            completion = OrderSearch(self._parser, self._goal, weighs_needs=False, ignores_harm=True)
-            remainder = completion.run(final_state(self._start, transitions))
-            transitions += remainder.transitions
-        title = "another order"
-        if stops_nodes:
-            title = "an order that stops corosync on each node while its links change"
-        return RolloutProcedure(title=title, transitions=tuple(transitions)), not order.harm
-
-    def _each_alternative(self) -> Iterator[_Alternative]:
+    def _each_alternative(self) -> Iterator[Alternative]:
         """Yield the alternatives that an earlier run has found, and then continue its search."""
         yield from self._found_alternatives
         for alternative in self._further_alternatives:
             self._found_alternatives.append(alternative)
             yield alternative
-
-    def _alternatives(self, *, has_order: bool) -> Iterator[_Alternative]:
-        """Yield the procedures to try, the least disruptive first.
-
-        ``has_order`` is false if a search has already shown that no order is safe.
-        """
-        parser, start, goal = self._parser, self._start, self._goal
-        if has_order:
-            for stops_nodes in (False, True):
-                procedure, is_safe = self._search(stops_nodes=stops_nodes)
-                if is_safe:
-                    yield _Alternative(procedure, is_order=True)
-        if not OrderSearch(parser, goal).pending(start):
-            return  # The steps are maintenance that changes no file.
-
-        self._on_progress("searching for a procedure")
-        without_device = with_device_removed(parser, start, goal)
-        if without_device:
-            yield _Alternative(without_device, is_order=True)
-        first_with_link = next(with_temporary_link(parser, start, goal), None)
-        if first_with_link:
-            yield _Alternative(first_with_link, is_order=False)
-        yield _Alternative(with_full_stop(parser, start, goal), is_order=False)
 
     def _rehearse(self, procedure: RolloutProcedure) -> ProcedureTrial:
         """Predict and run a procedure, unless the same steps have already been rehearsed."""

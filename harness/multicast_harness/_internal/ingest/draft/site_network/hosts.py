@@ -85,12 +85,16 @@ class PolicyRoute:
     source: str
 
 
+WHOLE_HOST = ""
+"""The key of the commands that belong to no interface."""
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RecordedState:
     """The state of a host that only its archive shows. Only a lab applies it.
 
     ``commands`` restore the kernel settings of each interface. The commands for the whole host, which
-    include its routing rules, have an empty name.
+    include its routing rules, have the key ``WHOLE_HOST``.
     """
 
     commands: Mapping[str, Sequence[LinuxCommand]] = field(default_factory=dict)

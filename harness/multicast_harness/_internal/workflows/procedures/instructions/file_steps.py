@@ -10,6 +10,7 @@ from multicast_harness._internal.site.host_files import HostFile
 from multicast_harness._internal.workflows.procedures.instructions.files import (
     FileChange,
     change_lines,
+    changed_lines,
     check_lines,
     file_notes,
     file_obstacles,
@@ -17,7 +18,11 @@ from multicast_harness._internal.workflows.procedures.instructions.files import 
     undo_lines,
 )
 from multicast_harness._internal.workflows.procedures.instructions.kernel_checks import with_functions
-from multicast_harness._internal.workflows.procedures.instructions.model import CommandBlock, Instructions
+from multicast_harness._internal.workflows.procedures.instructions.model import (
+    CommandBlock,
+    Instructions,
+    Outline,
+)
 
 _SURVIVE_HANGUP = "trap '' HUP  # continue if the SSH session is lost"
 
@@ -26,14 +31,17 @@ _SURVIVE_HANGUP = "trap '' HUP  # continue if the SSH session is lost"
 class Loading:
     """The commands that make a host use its files.
 
-    ``probe`` fails unless the host has the tool, and ``guards`` test further conditions. ``before`` runs when
-    the files have been compared, but are not installed yet. ``after`` runs when they are installed.
+    ``probe`` fails unless the host has the tool, and ``guards`` test further conditions. ``validation`` and
+    ``before`` run when the files have been compared, but are not installed yet. ``after`` runs when they are
+    installed, and ``records`` then stores the running state for the checks.
     """
 
     probe: str = ""
     guards: Sequence[str] = ()
+    validation: Sequence[str] = ()
     before: Sequence[str] = ()
     after: Sequence[str] = ()
+    records: Sequence[str] = ()
     notes: tuple[str, ...] = ()
     is_tested: bool = True
 
@@ -66,10 +74,13 @@ def file_instructions(
         file_checks += check_lines(change)
     commands = CommandBlock(
         devices=(device,),
-        lines=_block(forward, change_lines(changes, forward.before)),
+        lines=_block(forward, change_lines(changes, [*forward.validation, *forward.before])),
         notes=(*notes, *forward.notes),
         files=tuple(map(step_file, changes)),
         is_tested=forward.is_tested,
+        outline=Outline(
+            before=tuple(forward.before), edits=tuple(map(changed_lines, changes)), after=tuple(forward.after)
+        ),
     )
     undo = CommandBlock(
         devices=(device,),
@@ -92,5 +103,5 @@ def _block(loading: Loading, installation: Sequence[str]) -> tuple[str, ...]:
         lines.append(f"{loading.probe} >/dev/null || {failure}")
     lines += (*loading.guards, *installation)
     if loading.after:
-        lines += ("# Activate.", *loading.after)
+        lines += ("# Activate.", *loading.after, *loading.records)
     return tuple(lines)

@@ -26,7 +26,7 @@ from multicast_harness._internal.workflows.procedures.instructions.file_texts im
     print_rule,
     show_edits,
 )
-from multicast_harness._internal.workflows.procedures.instructions.model import StepFile
+from multicast_harness._internal.workflows.procedures.instructions.model import ChangedLines, StepFile
 
 BACKUP_FOLDER = "/var/backups/mcast"
 UPLOAD_FOLDER = "/root"
@@ -197,6 +197,13 @@ def _first_differences(change: FileChange) -> Iterator[str]:
         yield _printable(line.replace("\t", "    "))
     if len(differences) > _MAX_NOTED_LINES:
         yield f"... and {len(differences) - _MAX_NOTED_LINES} more lines"
+
+
+def changed_lines(change: FileChange) -> ChangedLines:
+    """Return the settings that a change removes and adds, without the unchanged lines around them."""
+    shown = (line.replace("\t", "    ") for line in show_edits(change.old_version, change.edits))
+    lines = [_printable(line) for line in shown if line.startswith(("- ", "+ "))]
+    return ChangedLines(path=_printable(change.path), lines=tuple(lines))
 
 
 def file_obstacles(change: FileChange) -> list[str]:

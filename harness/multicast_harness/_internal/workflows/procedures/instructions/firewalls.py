@@ -139,14 +139,14 @@ def _rules_by_table(firewall: FirewallFiles | None) -> dict[tuple[str, str], lis
     return words
 
 
-def _recorded(command: str, listing: str, record: str) -> tuple[str, list[str]]:
-    """Return a command that also records the loaded rules, and the check that compares them."""
+def _recorded(listing: str, record: str) -> tuple[str, list[str]]:
+    """Return the command that records the loaded rules, and the check that compares them."""
     check = [
         "# The rules must equal those that the step listed after it had loaded the files.",
         f"{listing} | cmp -s - {record} ||",
         '  { echo "the loaded rules are not those of the new files" >&2; false; }',
     ]
-    return f"{command}; {listing} > {record}", check
+    return f"{listing} > {record}", check
 
 
 # --- Proxmox VE and firewalld -------------------------------------------------------------------------------
@@ -175,12 +175,14 @@ def _firewalld_instructions(node: str, changes: Sequence[FileChange]) -> Instruc
 
     # NetworkManager assigns interfaces to zones at any time.
     listing = f"{_command_group(dict.fromkeys(listings))} | sed '/ interfaces:/d; s/ (active)//'"
-    reload, comparison = _recorded("firewall-cmd --reload", listing, record=f"{changes[0].backup}/loaded")
+    recording, comparison = _recorded(listing, record=f"{changes[0].backup}/loaded")
     probe = "firewall-cmd --state"
     return file_instructions(
         node,
         changes,
-        forward=Loading(probe=probe, after=["firewall-cmd --check-config", reload]),
+        forward=Loading(
+            probe=probe, after=["firewall-cmd --check-config", "firewall-cmd --reload"], records=[recording]
+        ),
         backward=Loading(probe=probe, after=["firewall-cmd --reload"]),
         checks=[*queries[:_MAX_QUERIES], *comparison],
     )
@@ -232,15 +234,17 @@ def _rule_instructions(
     all_new_files = _files_to_load(new, others=old, paths=paths)
     validation: list[str] = []
     loads: list[str] = []
+    records: list[str] = []
     undo_loads, checks = [], []
     for tool in ("nft", *_IPTABLES_TOOLS):
         old_files, new_files = _of_tool(all_old_files, tool), _of_tool(all_new_files, tool)
         loading, tool_checks = _tool_loading(tool, old_files, new_files, changes)
-        validation += loading.before
+        validation += loading.validation
         loads += loading.after
+        records += loading.records
         checks += tool_checks
         undo_loads += _load_commands(tool, old=new_files, new=old_files, staged={})
-    forward = Loading(before=validation, after=loads)
+    forward = Loading(validation=validation, after=loads, records=records)
     backward = Loading(after=undo_loads)
     return file_instructions(node, changes, forward, backward, checks)
 
@@ -255,12 +259,10 @@ def _tool_loading(
     staged_copies = {change.path: f"{change.backup}/new" for change in changes}
     validation = _load_commands(tool, old, new, staged=staged_copies)
 
-    # The rules are recorded when the last file has been loaded.
-    *earlier_loads, last_load = loads
     record = f"{changes[0].backup}/loaded-{tool}"
-    recording_load, comparison = _recorded(last_load, _listing(tool, old, new), record)
+    recording, comparison = _recorded(_listing(tool, old, new), record)
     queries = _rule_queries(tool, old, new)[:_MAX_QUERIES]
-    return Loading(before=validation, after=[*earlier_loads, recording_load]), [*queries, *comparison]
+    return Loading(validation=validation, after=loads, records=[recording]), [*queries, *comparison]
 
 
 def _flushes(file: HostFile) -> bool:

@@ -34,6 +34,28 @@ class StepFile:
     upload: str = ""
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ChangedLines:
+    """The lines that a file loses and gains, each after a minus or a plus sign. They contain no secret."""
+
+    path: str
+    lines: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Outline:
+    """The effect of a block without its guards, backups and waits, as a diagnosis prints it."""
+
+    before: tuple[str, ...] = ()
+    """The commands that precede the edits."""
+    edits: tuple[ChangedLines, ...] = ()
+    after: tuple[str, ...] = ()
+
+
+ONLY_WAITS = Outline()
+"""The outline of a block that changes nothing."""
+
+
 @dataclass(frozen=True, slots=True)
 class CommandBlock:
     """A block of lines, which an operator completes on all ``devices`` before beginning the next block.
@@ -41,7 +63,7 @@ class CommandBlock:
     Each item of ``lines`` is one physical line. ``notes`` holds sentences to read beforehand. The output of a
     switch's check must contain the lines in ``expected``, and must not contain those in ``unexpected``.
     ``is_tested`` is false for switch commands that were not applied to the switch's configuration, and for
-    shell commands that have never been run with the real program.
+    shell commands that have never been run with the real program. ``outline`` is None if it equals ``lines``.
     """
 
     devices: tuple[str, ...]
@@ -52,6 +74,7 @@ class CommandBlock:
     expected: tuple[str, ...] = ()
     unexpected: tuple[str, ...] = ()
     is_tested: bool = True
+    outline: Outline | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

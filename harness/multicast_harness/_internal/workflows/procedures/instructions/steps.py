@@ -20,6 +20,7 @@ from multicast_harness._internal.workflows.procedures.instructions.model import 
     CommandBlock,
     CommandKind,
     Instructions,
+    Outline,
 )
 from multicast_harness._internal.workflows.procedures.instructions.networks import network_instructions
 from multicast_harness._internal.workflows.procedures.instructions.switches import switch_instructions
@@ -199,5 +200,6 @@ def _as_pasted(blocks: Sequence[CommandBlock]) -> tuple[CommandBlock, ...]:
             lines = ("( set -e", *lines, "echo OK", ")")
         has_untested_command = any(_UNTESTED.search(line) for line in lines)
         is_tested = block.is_tested and not has_untested_command
-        wrapped.append(replace(block, lines=lines, is_tested=is_tested))
+        outline = block.outline or Outline(after=block.lines)
+        wrapped.append(replace(block, lines=lines, is_tested=is_tested, outline=outline))
     return tuple(wrapped)

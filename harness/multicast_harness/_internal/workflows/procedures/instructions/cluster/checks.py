@@ -21,7 +21,7 @@ from multicast_harness._internal.workflows.needs.state import (
     cluster_nodes,
     link_addresses,
 )
-from multicast_harness._internal.workflows.procedures.instructions.model import CommandBlock
+from multicast_harness._internal.workflows.procedures.instructions.model import ONLY_WAITS, CommandBlock
 from multicast_harness._internal.workflows.procedures.ordering.assessments import (
     assessment_of,
     is_link_need,
@@ -49,7 +49,7 @@ def await_lines(conditions: Sequence[str], limit_s: int = WAIT_S) -> tuple[str, 
 
 def await_block(nodes: Sequence[str], conditions: Sequence[str], limit_s: int = WAIT_S) -> CommandBlock:
     """Return a block that waits for some conditions."""
-    return CommandBlock(devices=tuple(nodes), lines=await_lines(conditions, limit_s))
+    return CommandBlock(devices=tuple(nodes), lines=await_lines(conditions, limit_s), outline=ONLY_WAITS)
 
 
 def health_checks(transition: StepTransition, working: frozenset[str]) -> list[CommandBlock]:
@@ -86,7 +86,9 @@ def health_blocks(
     for votes_condition, nodes in _nodes_by_votes_condition(assessment, working).items():
         in_site_order = sorted(nodes, key=state.setting.nodes.index)
         lines = await_lines([votes_condition, *link_conditions], limit_s)
-        blocks.append(CommandBlock(devices=tuple(in_site_order), lines=lines, notes=notes))
+        blocks.append(
+            CommandBlock(devices=tuple(in_site_order), lines=lines, notes=notes, outline=ONLY_WAITS)
+        )
     return blocks
 
 

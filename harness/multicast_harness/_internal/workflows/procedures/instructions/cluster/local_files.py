@@ -29,7 +29,11 @@ from multicast_harness._internal.workflows.procedures.instructions.cluster.check
     loaded_conditions,
 )
 from multicast_harness._internal.workflows.procedures.instructions.files import FileChange, quote
-from multicast_harness._internal.workflows.procedures.instructions.model import CommandBlock, Instructions
+from multicast_harness._internal.workflows.procedures.instructions.model import (
+    CommandBlock,
+    Instructions,
+    Outline,
+)
 from multicast_harness._internal.workflows.procedures.ordering import proxmox
 from multicast_harness._internal.workflows.procedures.ordering.steps import StepAction, StepTransition
 
@@ -46,7 +50,10 @@ def install_block(node: str, change: FileChange, validation: Sequence[str] = ())
     """Return the block that installs a file, which has no lines if nothing changes."""
     lines = files.change_lines([change], validation) if change.has_effect else []
     notes = tuple(files.file_notes(change))
-    return CommandBlock(devices=(node,), lines=tuple(lines), notes=notes, files=(files.step_file(change),))
+    outline = Outline(before=tuple(validation), edits=(files.changed_lines(change),))
+    return CommandBlock(
+        devices=(node,), lines=tuple(lines), notes=notes, files=(files.step_file(change),), outline=outline
+    )
 
 
 def revert_block(

@@ -28,6 +28,7 @@ from multicast_harness._internal.workflows.procedures.instructions.model import 
     CommandBlock,
     CommandKind,
     Instructions,
+    Outline,
 )
 from multicast_harness._internal.workflows.procedures.ordering import proxmox
 from multicast_harness._internal.workflows.procedures.ordering.steps import (
@@ -165,7 +166,9 @@ def _restart(part: StepTransition) -> Instructions:
     is_recorded_process = f"pidof corosync | cmp -s - {pid_file}"
     restart = services.restart_block(after, node, earlier=before)
     return Instructions(
-        commands=(replace(restart, lines=(*restart.lines, record_process)),),
+        commands=(
+            replace(restart, lines=(*restart.lines, record_process), outline=Outline(after=restart.lines)),
+        ),
         checks=_started_checks(part, [node], further=[is_recorded_process]),
         undo=tuple(_restart_undo(part, node)),
     )

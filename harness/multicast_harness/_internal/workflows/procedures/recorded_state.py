@@ -1,4 +1,4 @@
-"""Give the hosts of a rehearsal the state that their archives record.
+"""Give the hosts of a procedure the state that their archives record.
 
 No parsed network configuration contains the kernel settings and the policy routing, so they stay the same
 throughout a rollout. The archives also show the state of the interfaces and of corosync.
@@ -10,14 +10,18 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from multicast_harness._internal.ingest.bundles.limits import InputFileError
-from multicast_harness._internal.ingest.draft.site_network.hosts import Host, PolicyRoute, RecordedState
+from multicast_harness._internal.ingest.draft.site_network.hosts import (
+    WHOLE_HOST,
+    Host,
+    PolicyRoute,
+    RecordedState,
+)
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.workflows.needs.running_state import with_daemons, with_listed_interfaces
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.needs.versions import Versions
-from multicast_harness._internal.workflows.rehearsal.links import WHOLE_HOST
 from multicast_harness._internal.workflows.replica.kernel_state.comparison import HostNetworkState
 from multicast_harness._internal.workflows.replica.kernel_state.hosts import Snapshots
 from multicast_harness._internal.workflows.replica.kernel_state.routing import Route

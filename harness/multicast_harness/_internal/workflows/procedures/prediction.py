@@ -1,0 +1,39 @@
+"""Predict the instructions that lead from one version of a site to another, without rehearsing them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from typing import NamedTuple
+
+from multicast_harness._internal.ingest.edited_archives import apply_edits
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import parse_snapshots
+from multicast_harness._internal.workflows.needs.cablings.search import Cablings
+from multicast_harness._internal.workflows.procedures.instructions.model import CommandBlock, Instructions
+from multicast_harness._internal.workflows.procedures.instructions.steps import step_instructions
+from multicast_harness._internal.workflows.procedures.instructions.switches import save_commands
+from multicast_harness._internal.workflows.procedures.ordering.candidates import alternatives, best_order
+from multicast_harness._internal.workflows.procedures.ordering.steps import with_undo_versions
+from multicast_harness._internal.workflows.procedures.ordering.syntax import StepParser
+from multicast_harness._internal.workflows.procedures.recorded_state import with_recorded_state
+
+
+class PredictedInstructions(NamedTuple):
+    """The instructions of each step, and the blocks that finally save the configurations of the switches."""
+
+    steps: Sequence[Instructions]
+    save: Sequence[CommandBlock]
+
+
+def predict_instructions(old: Site, new: Site, on_progress: Callable[[str], None]) -> PredictedInstructions:
+    """Return the instructions of the procedure that a rehearsal would prefer. Raises HarnessError."""
+    old, new = parse_snapshots(*apply_edits(old, new), lambda _name: None, from_files=())
+    start, end = with_recorded_state(Cablings([old, new]).versions, old).states
+    parser = StepParser(start, end, {})
+    procedure, is_safe = best_order(parser)
+    if not is_safe:
+        alternative = next(alternatives(parser, has_order=False, on_progress=on_progress), None)
+        procedure = procedure if alternative is None else alternative.procedure
+    transitions = with_undo_versions(procedure.transitions)
+    steps = [step_instructions(transition) for transition in transitions]
+    return PredictedInstructions(steps, save_commands(transitions))
