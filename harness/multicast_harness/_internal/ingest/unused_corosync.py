@@ -33,10 +33,10 @@ def unused_corosync_files(
 ) -> set[str]:
     """Return the names of the corosync files in the bundles if no cluster is configured.
 
-    The case must concern other traffic: either VRRP is in use, or the user has specified flows.
-    Only a bundle can show that a configuration does not exist. A distribution's default configuration, which
-    has a single node on the loopback address, does not count as a cluster. Return an empty set if there is
-    any evidence of a real cluster.
+    A distribution's default configuration, which has a single node on the loopback address, does not count as
+    a cluster. A missing configuration may be the fault, unless VRRP is in use or flows are specified.
+    Only a bundle can show that a configuration does not exist. Return an empty set if there is any evidence
+    of a real cluster.
     """
     if any(gap.command in _CONFIGURATIONS for gap in inputs.unread):
         return set()
@@ -44,10 +44,12 @@ def unused_corosync_files(
     own = [fact for reading in readings if reading.source in names for fact in reading.facts]
     others = [fact for reading in readings if reading.source not in names for fact in reading.facts]
     traffic = find_traffic(others)
-    if not (traffic.vrrp or has_flows) or traffic.has_cluster or any(map(_concerns_cluster, others)):
+    if traffic.has_cluster or any(map(_concerns_cluster, others)):
         return set()
     layouts = {fact.at.source: fact for fact in own if isinstance(fact, ClusterLayout) and fact.at}
     configured = {member.name: member.host for member in inputs.members if member.path in CLUSTER_FILES}
+    if not (configured or traffic.vrrp or has_flows):
+        return set()
     if not all(name in layouts and _is_placeholder(layouts[name]) for name in configured):
         return set()
     return (

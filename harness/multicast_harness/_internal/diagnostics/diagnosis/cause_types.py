@@ -19,13 +19,23 @@ class Level(IntEnum):
 
 
 class Provided(Enum):
-    """Something that a remedy requests, but that the input may already have."""
+    """A property of the input that calls for another remedy, such as something that the remedy requests."""
 
     ARCHIVES = auto()
     """The archives of ``mcast collect`` from all nodes."""
     SECOND_LINK = auto()
     RECOVERY = auto()
     """A working path: the incidents have ended, and the status shows the whole cluster."""
+    NO_CLUSTER = auto()
+    """The input concerns neither corosync nor a probe between the nodes of a cluster."""
+    SINGLE_LINK_TRANSPORT = auto()
+    """The transport is udp or udpu, to which a running corosync cannot add a link."""
+
+
+LINK_AFTER_RESTART = (
+    "which needs the knet transport (or rrp_mode in corosync 2) and a restart of corosync on all nodes"
+)
+"""The conditions for a second link with a ``SINGLE_LINK_TRANSPORT``."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

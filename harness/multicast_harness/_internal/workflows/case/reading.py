@@ -46,12 +46,24 @@ _ESSENTIAL_COMMANDS = (
 _CLUSTER_COMMANDS = ("corosync-", "pvecm", "ha-manager", "pcs", "crm", "cman_tool", "cat /etc/pve/")
 """The commands that hang if the cluster's services are blocked."""
 _SHORT_TESTS = ("short-test", "middle-of-a-run")
+_ANY_TEXT = "warnings and errors in the text"
 _NO_STATUS = "the input does not show whether the cluster works"
 _NO_DELIVERY = "the input does not show whether the application receives its flow"
 _ASK_STATUS = NextStep(
     command="corosync-quorumtool -s; corosync-cfgtool -s",
     at="on every node",
     tells="in a healthy cluster, the total votes equal the expected votes and all links are connected",
+)
+_NO_SUBJECT = "the input shows no cluster, flow or probe that could be evaluated"
+_ASK_ARCHIVES = NextStep(
+    command="mcast collect",
+    at="on the affected hosts",
+    tells="pass the archives to `mcast diagnose`, and name the multicast of an application with --flow",
+)
+_ASK_FLOW = NextStep(
+    command="mcast diagnose ARCHIVES --flow GROUP:PORT",
+    at="with the group and the port of the affected application",
+    tells="the diagnosis then follows this multicast through the hosts",
 )
 _ASK_VRRP_STATUS = NextStep(
     command="ip -br address; cat /etc/keepalived/keepalived.conf",
@@ -170,7 +182,7 @@ def apply_rules(
         causes=causes,
         assessment=assessment,
         verdict=sentence,
-        checked=(*scope.checked, "warnings and errors in the text") if recognised else (),
+        checked=(*scope.checked, _ANY_TEXT) if recognised else (),
         not_checked=not_checked if recognised else (),
         unexplained=(*doubts, *sorted((*lines, *unread), key=_importance)),
         assumptions=tuple(entry for entry in others if entry not in essential),
@@ -194,6 +206,9 @@ def require_health(reading: Reading) -> Reading:
             at="on the sender and on a receiver",
             tells="the datagrams must arrive on the interface on which the receiver has joined the group",
         )
+    elif not (traffic.has_cluster or traffic.vrrp):
+        subject, reason = "input", _NO_SUBJECT
+        step = _ASK_FLOW if reading.material.inputs.snapshots else _ASK_ARCHIVES
     return replace(
         reading,
         verdict=f"unverified: no known cause matches, but {reason}",
@@ -211,15 +226,20 @@ def is_only_configuration(material: Material) -> bool:
 
 
 def qualify_excerpt(reading: Reading) -> Reading:
-    """Call configurations, and logs or status that do not show a working cluster, inconclusive.
+    """Call input inconclusive if it has nothing to check, or is a configuration, log or status without proof.
 
     The exit code does not change, because ``mcast read`` reports only on the input that it was given.
     """
     has_state = any(isinstance(fact, NodeLog | ClusterSeen | ClusterLink) for fact in reading.facts)
     sections = (section for file in reading.material.readings for section in file.sections)
     is_static = all(section.is_configuration or section.name == "keepalived.conf" for section in sections)
+    has_nothing_to_check = reading.checked == (_ANY_TEXT,)
     strict = require_health(reading)
-    if strict is reading or reading.assessment.next_step or not (has_state or is_static):
+    if (
+        strict is reading
+        or reading.assessment.next_step
+        or not (has_state or is_static or has_nothing_to_check)
+    ):
         return reading
     sentence = f"inconclusive: {strict.unexplained[0].reason}"
     return replace(reading, verdict=sentence, assessment=strict.assessment)

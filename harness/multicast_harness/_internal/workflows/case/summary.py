@@ -67,7 +67,7 @@ def summarize(
 def _summarize(reading: Reading, timeline: Timeline, observed: Symptom, fix: CaseFix | None) -> Summary:
     if reading.exit_code is ExitCode.BAD_INPUT:
         return Summary(
-            impact="The state of the cluster is unknown.",
+            impact="The impact is unknown.",
             cause="Nothing in the input was recognised.",
             action=f"Run {_COLLECT}, and pass the archives to `mcast diagnose`.",
         )
@@ -106,11 +106,13 @@ def _impact_without_symptom(reading: Reading, timeline: Timeline, observed: Symp
     if observed.views or (observed.links and reading.exit_code is ExitCode.PASSED):
         return _impact_with_members(reading, observed)
     unknown = timeline.impact or "The input does not show the cluster's membership, so the impact is unknown."
+    if timeline.impact and not (reading.assessment.traffic.vrrp or reading.assessment.traffic.flows):
+        return unknown
     return _impact_without_cluster(reading) or unknown
 
 
 def _impact_without_cluster(reading: Reading) -> str:
-    """Describe the impact on VRRP or on the flows of an application, or return an empty string."""
+    """Describe the impact on other traffic than that of corosync. Return an empty string for a cluster."""
     traffic = reading.assessment.traffic
     if traffic.has_cluster:
         return ""
@@ -123,7 +125,11 @@ def _impact_without_cluster(reading: Reading) -> str:
     names = join_names(flow.name for flow in traffic.flows)
     if names and reading.faults:
         return f"Receivers may be losing multicast; the traffic in use is {names}."
-    return names and f"The input does not show the delivery of {names}, so the impact is unknown."
+    if names:
+        return f"The input does not show the delivery of {names}, so the impact is unknown."
+    if traffic.probes:
+        return "The input has only probes, so the impact on the applications is unknown."
+    return "The input shows no cluster or application, so the impact is unknown."
 
 
 def _broken_links(reading: Reading) -> str:

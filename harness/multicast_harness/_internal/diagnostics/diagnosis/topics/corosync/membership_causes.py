@@ -3,7 +3,12 @@
 from __future__ import annotations
 
 from multicast_harness._internal.diagnostics.diagnosis import persistence
-from multicast_harness._internal.diagnostics.diagnosis.cause_types import KnownCause, Level, Provided
+from multicast_harness._internal.diagnostics.diagnosis.cause_types import (
+    LINK_AFTER_RESTART,
+    KnownCause,
+    Level,
+    Provided,
+)
 from multicast_harness._internal.diagnostics.diagnosis.graded_findings import graded
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight, define, rule
 from multicast_harness._internal.diagnostics.diagnosis.topics.corosync import cluster_findings as clusters
@@ -204,6 +209,8 @@ SELF_FENCED = define(
         remedy_if_provided=(
             (Provided.SECOND_LINK,
              "fix the cause of the quorum loss, and check that the links share no adapter or switch"),
+            (Provided.SINGLE_LINK_TRANSPORT,
+             f"fix the cause of the quorum loss, and add a link on a separate network, {LINK_AFTER_RESTART}"),
         ),
         level=Level.CONSEQUENCE,
     ),

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.diagnostics.diagnosis.cause_types import KnownCause
+from multicast_harness._internal.diagnostics.diagnosis.cause_types import (
+    KnownCause,
+    Provided,
+)
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import EventKind as K
 from multicast_harness._internal.diagnostics.diagnosis.graded_findings import graded
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight, define, rule
@@ -233,6 +236,9 @@ CONNTRACK_FULL = define(
         at="on the affected node",
         tells="packets of new flows are dropped while the count is at the maximum",
         remedy="raise net.netfilter.nf_conntrack_max, or exempt corosync's ports with a notrack rule",
+        remedy_if_provided=(
+            (Provided.NO_CLUSTER, "raise net.netfilter.nf_conntrack_max, or add a notrack rule"),
+        ),
     ),
     rule(W.POINTS, host_logs.find_kernel_events(K.CONNTRACK_FULL), _COINCIDES),
     rule(W.FITS, host_logs.find_kernel_events(K.CONNTRACK_FULL, is_decisive=False), _UNCERTAIN),

@@ -3,7 +3,11 @@
 from __future__ import annotations
 
 from multicast_harness._internal.diagnostics.diagnosis import refutations
-from multicast_harness._internal.diagnostics.diagnosis.cause_types import KnownCause, Level
+from multicast_harness._internal.diagnostics.diagnosis.cause_types import (
+    KnownCause,
+    Level,
+    Provided,
+)
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import EventKind as K
 from multicast_harness._internal.diagnostics.diagnosis.graded_findings import graded
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight, define, rule
@@ -40,6 +44,9 @@ SIZE_LIMIT = define(
         remedy=(
             "set the same MTU on all nodes and switch ports, or lower netmtu in corosync.conf and restart "
             "corosync on all nodes"
+        ),
+        remedy_if_provided=(
+            (Provided.NO_CLUSTER, "set the same MTU on all hosts and switch ports, or send smaller packets"),
         ),
         catalogue="size/jumbo-mismatch",
     ),

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.diagnostics.diagnosis.cause_types import KnownCause
+from multicast_harness._internal.diagnostics.diagnosis.cause_types import (
+    KnownCause,
+    Provided,
+)
 from multicast_harness._internal.diagnostics.diagnosis.graded_findings import graded
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight, define, rule
 from multicast_harness._internal.diagnostics.diagnosis.topics.corosync import cluster_findings as clusters
@@ -182,6 +185,9 @@ ALL_MULTICAST_FILTERED = define(
         remedy=(
             "if you do not control the network, use corosync's udpu or knet transport and restart corosync "
             "on all nodes together, or set up a tunnel between the nodes"
+        ),
+        remedy_if_provided=(
+            (Provided.NO_CLUSTER, "if you do not control the network, use unicast or set up a tunnel"),
         ),
         catalogue="cables/multicast-filtered",
         multicast_only=True,

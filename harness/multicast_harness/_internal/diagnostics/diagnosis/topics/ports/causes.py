@@ -4,7 +4,12 @@ from __future__ import annotations
 
 from functools import partial
 
-from multicast_harness._internal.diagnostics.diagnosis.cause_types import KnownCause, Level
+from multicast_harness._internal.diagnostics.diagnosis.cause_types import (
+    LINK_AFTER_RESTART,
+    KnownCause,
+    Level,
+    Provided,
+)
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import EventKind as K
 from multicast_harness._internal.diagnostics.diagnosis.graded_findings import graded
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight, define, rule
@@ -132,6 +137,9 @@ PORT_OUTPUT_DROPS = define(
         remedy=(
             "limit the rate of backups and migrations, give corosync's traffic priority, or move it to a "
             "link that carries no bulk traffic"
+        ),
+        remedy_if_provided=(
+            (Provided.NO_CLUSTER, "limit the rate of bulk transfers, or give the affected traffic priority"),
         ),
         explains=("high-latency",),
         explained_by=("bulk-transfer",),
@@ -280,6 +288,11 @@ SWITCH_OUTAGE = define(
         remedy=(
             "find the reason for the outage, and run one corosync link through another switch (corosync 3 "
             "activates a new link with `corosync-cfgtool -R`)"
+        ),
+        remedy_if_provided=(
+            (Provided.NO_CLUSTER, "find the reason for the outage in the switch's log"),
+            (Provided.SINGLE_LINK_TRANSPORT,
+             f"find the reason for the outage, and add a link through another switch, {LINK_AFTER_RESTART}"),
         ),
         explains=("interface-down",),
     ),

@@ -5,7 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
+from multicast_harness._internal.diagnostics.diagnosis.advice import is_provided
+from multicast_harness._internal.diagnostics.diagnosis.cause_types import (
+    LINK_AFTER_RESTART,
+    FaultSite,
+    Provided,
+)
 from multicast_harness._internal.diagnostics.diagnosis.cluster_ports import ClusterPorts
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import EventKind
@@ -52,6 +57,8 @@ def _redundancy_advice(case: FactIndex, incident: Incident) -> str:
     """Return the change that would let the cluster survive the outage of a switch."""
     failed = {str(outage.link) for outage in incident.outages if outage.link is not None}
     links = failed | {str(link) for node in case.traffic.nodes for link, _ in node.addresses}
+    if len(links) < 2 and is_provided(case, Provided.SINGLE_LINK_TRANSPORT):
+        return f"add a second corosync link through another switch, {LINK_AFTER_RESTART}"
     if len(links) < 2:
         return (
             "add a second corosync link through another switch (corosync 3 activates it with "
