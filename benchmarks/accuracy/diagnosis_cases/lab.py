@@ -134,21 +134,12 @@ class Machine:
                 self.log.append((time.monotonic() - (time.time() - sent.timestamp()), text))
 
 
-class Lab:
+class SwitchedNetwork:
+    """The switches and trunks of a site, in the caller's network namespace."""
+
     def __init__(self, site: Site) -> None:
         self.site = site
-        # A full syslog queue would block corosync. Like every sysctl here, this one is per namespace.
-        shell("echo 4096 >/proc/sys/net/unix/max_dgram_qlen")
-        self.message_size = 20000 if site.jumbo else 3000
-        self.machines = {host.name: Machine(site, host) for host in site.hosts}
-        self.nodes = [self.machines[node.name] for node in site.nodes]
-        self._build_switches()
-        key = os.urandom(256)
-        for machine in self.machines.values():
-            self._configure(machine, key)
-
-    def _build_switches(self) -> None:
-        site, commands = self.site, []
+        commands = []
         for switch in site.switches:
             for vlan in site.vlans:
                 bridge = switch.bridge(vlan)
@@ -157,19 +148,28 @@ class Lab:
             for vlan in site.vlans:
                 commands.append(f"link add {near.device}v{vlan} type veth peer {far.device}v{vlan}")
                 commands += [self.attach(port, vlan, f"{port.device}v{vlan}") for port in (near, far)]
-        for machine in self.machines.values():
-            for card in machine.host.cards:
-                peer = f"{card.name} address {card.mac} netns {machine.pid}"
-                commands.append(f"link add {card.port.device} type veth peer {peer}")
-                commands.append(self.attach(card.port, card.port.vlan, card.port.device))
-            for index, name in enumerate(machine.host.unused_cards):
-                commands.append(f"link add u{machine.pid}x{index} type veth peer {name} netns {machine.pid}")
-        if site.querier:
-            bridge = site.switches[0].bridge(site.networks[0].vlan)
-            commands.append(f"address add {site.querier_address}/24 dev {bridge}")
-            commands.append(f"link set {bridge} type bridge mcast_query_use_ifaddr 1 mcast_querier 1")
         shell("echo 1 >/proc/sys/net/ipv6/conf/default/disable_ipv6")
         shell("echo 0 >/proc/sys/net/bridge/bridge-nf-call-iptables\n" + ip_batch(commands))
+
+    def connect(self, host: Host, pid: int) -> None:
+        """Create a host's cards in the network namespace of a process, and connect them to their ports."""
+        commands = []
+        for card in host.cards:
+            peer = f"{card.name} address {card.mac} netns {pid}"
+            commands.append(f"link add {card.port.device} type veth peer {peer}")
+            commands.append(self.attach(card.port, card.port.vlan, card.port.device))
+        for index, name in enumerate(host.unused_cards):
+            commands.append(f"link add u{pid}x{index} type veth peer {name} netns {pid}")
+        shell(ip_batch(commands))
+        if host.cards[0].port.denies:
+            self.drop_frames(host.cards[0].port.device, "udp dport 137-138")
+
+    def start_querier(self) -> None:
+        """Start the querier, if the site has one."""
+        if self.site.querier:
+            bridge = self.site.switches[0].bridge(self.site.networks[0].vlan)
+            shell(f"ip address add {self.site.querier_address}/24 dev {bridge}")
+            shell(f"ip link set {bridge} type bridge mcast_query_use_ifaddr 1 mcast_querier 1")
 
     def _snooping(self, vlan: int) -> str:
         if not self.site.querier or vlan != self.site.networks[0].vlan:
@@ -192,12 +192,26 @@ class Lab:
             f' add rule bridge sw {hook} {side} "{device}" {match} drop\''
         )
 
+
+class Lab(SwitchedNetwork):
+    def __init__(self, site: Site) -> None:
+        super().__init__(site)
+        # A full syslog queue would block corosync. Like every sysctl here, this one is per namespace.
+        shell("echo 4096 >/proc/sys/net/unix/max_dgram_qlen")
+        self.message_size = 20000 if site.jumbo else 3000
+        self.machines = {host.name: Machine(site, host) for host in site.hosts}
+        self.nodes = [self.machines[node.name] for node in site.nodes]
+        for machine in self.machines.values():
+            self.connect(machine.host, machine.pid)
+        self.start_querier()
+        key = os.urandom(256)
+        for machine in self.machines.values():
+            self._configure(machine, key)
+
     def _configure(self, machine: Machine, key: bytes) -> None:
         site, host = self.site, machine.host
         machine.path("/etc/hosts").write_text(host_files.hosts_file(site))
         machine.write_network_file()
-        if host.cards[0].port.denies:
-            self.drop_frames(host.cards[0].port.device, "udp dport 137-138")
         commands = ["link set lo up", *(line for card in host.cards for line in _card_commands(card))]
         machine.run(ip_batch([*commands, f"route add default via {host_files.gateway(host)}"]))
         if host is site.qnetd:

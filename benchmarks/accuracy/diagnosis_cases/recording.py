@@ -17,33 +17,35 @@ from random import Random
 from benchmarks.accuracy.diagnosis_cases.faults import Target
 from benchmarks.accuracy.diagnosis_cases.generator import Case, generate
 from benchmarks.accuracy.diagnosis_cases.lab import PRIORITY, Lab, LabError, Machine
+from benchmarks.accuracy.diagnosis_cases.sites import Site
 from benchmarks.accuracy.diagnosis_cases.switch_files import switch_files
 
 MCAST = str(Path(sys.executable).with_name("mcast"))
-_TROUBLE = re.compile(
+TROUBLE = re.compile(
     r"link: \d is down|Token has not been|processor failed|Retransmit List|FAILED TO RECEIVE"
 )
-_PAUSE = re.compile(r"was not scheduled|Process pause detected")
-_UNPLANNED = re.compile(r"Failed to receive the leave message|processor failed")
+PAUSE = re.compile(r"was not scheduled|Process pause detected")
+UNPLANNED = re.compile(r"Failed to receive the leave message|processor failed")
+STATUS_COMMANDS = "corosync-quorumtool -s; corosync-cfgtool -s"
 _POLL_S, _WAIT_S = 1.5, 50.0
+
+
+def evaluate_status(site: Site, name: str, status: str) -> str:
+    """Return the problem that a node's output of ``STATUS_COMMANDS`` shows, or "" if there is none."""
+    values = dict(re.findall(r"^(Nodes|Expected votes|Total votes): +(\d+)", status, re.MULTILINE))
+    if len(values) < 3:
+        return f"{name}: corosync does not answer"
+    if int(values["Nodes"]) != len(site.nodes):
+        return f"{name}: {values['Nodes']} of {len(site.nodes)} members"
+    if values["Total votes"] != values["Expected votes"] or (site.qnetd and "A,V," not in status):
+        return f"{name}: {values['Total votes']} of {values['Expected votes']} votes"
+    return f"{name}: a link is disconnected" if "disconnected" in status else ""
 
 
 def _find_problem(lab: Lab, machine: Machine) -> str | None:
     """Return a problem that a node's tools report, "" if there is none, or None if they did not answer."""
-    status = machine.run(
-        "timeout 4 sh -c 'corosync-quorumtool -s; corosync-cfgtool -s; echo finished' 2>&1", check=False
-    )
-    if "finished" not in status:
-        return None
-    values = dict(re.findall(r"^(Nodes|Expected votes|Total votes): +(\d+)", status, re.MULTILINE))
-    name = machine.host.name
-    if len(values) < 3:
-        return f"{name}: corosync does not answer"
-    if int(values["Nodes"]) != len(lab.nodes):
-        return f"{name}: {values['Nodes']} of {len(lab.nodes)} members"
-    if values["Total votes"] != values["Expected votes"] or (lab.site.qnetd and "A,V," not in status):
-        return f"{name}: {values['Total votes']} of {values['Expected votes']} votes"
-    return f"{name}: a link is disconnected" if "disconnected" in status else ""
+    status = machine.run(f"timeout 4 sh -c '{STATUS_COMMANDS}; echo finished' 2>&1", check=False)
+    return evaluate_status(lab.site, machine.host.name, status) if "finished" in status else None
 
 
 def _is_healthy(lab: Lab) -> bool:
@@ -62,7 +64,7 @@ def _search_logs(machines: list[Machine], pattern: re.Pattern[str], since_s: flo
 
 def _find_effect(lab: Lab, since_s: float) -> str:
     problems = (_find_problem(lab, machine) for machine in lab.nodes)
-    return _search_logs(lab.nodes, _TROUBLE, since_s) or next(filter(None, problems), "")
+    return _search_logs(lab.nodes, TROUBLE, since_s) or next(filter(None, problems), "")
 
 
 def _wait_for(observe: Callable[[], object], failure: str) -> object:
@@ -91,7 +93,7 @@ def _form_cluster(lab: Lab, case: Case, random: Random) -> float:
         else:
             lab.power_cycle(machine, random.uniform(4, 8))
         _wait_for(lambda: _is_healthy(lab), "a node did not return from planned work")
-    if line := _search_logs(lab.nodes, _UNPLANNED):
+    if line := _search_logs(lab.nodes, UNPLANNED):
         raise LabError(f"the lab was not healthy: {line}")
     quiet_s = time.monotonic() + 1
     time.sleep(random.uniform(5, 8))
@@ -149,7 +151,7 @@ def record(seed: int, folder: Path) -> None:
     if case.kind is None:
         _require_quiet(lab, quiet_s)
     paused = lab.nodes[case.node] if case.kind and "host-too-busy" in case.kind.accepted else None
-    if line := _search_logs([machine for machine in lab.nodes if machine is not paused], _PAUSE):
+    if line := _search_logs([machine for machine in lab.nodes if machine is not paused], PAUSE):
         raise LabError(f"a pause of the machine spoilt the lab: {line}")
     for name, text in switch_files(case.site).items():
         (inputs / name).write_text(text)
