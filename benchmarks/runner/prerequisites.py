@@ -10,6 +10,7 @@ from importlib.util import find_spec
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.errors import HarnessError
 
+from benchmarks.accuracy.systemd_nodes.sandbox import find_missing_prerequisite
 from benchmarks.agreement.runbook_lab.machine import TOOLS
 from benchmarks.runner.index import Benchmark
 from tests.reference.machine import IFUPDOWN2
@@ -31,6 +32,8 @@ def _describe_missing(need: str) -> str:
         return _describe_unusable_backend(_BACKENDS[need])
     if need == "root":
         return _describe_missing("labs") or ("needs root; fix: run as root" if os.geteuid() else "")
+    if need == "node-root":
+        return find_missing_prerequisite()
     if need in _UNPACKED:
         return "" if _UNPACKED[need].exists() else f"{need} has not been unpacked; fix: run .ci/{need}"
     if need.startswith("python:"):

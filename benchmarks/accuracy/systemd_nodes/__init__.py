@@ -1,0 +1,7 @@
+"""Debian nodes that run the real systemd and journal in namespaces of this host's kernel.
+
+``sandbox`` starts a lab and removes it. The other modules run inside the lab: ``node`` boots a single host,
+``cluster`` operates the hosts of a generated site, and ``recording`` collects a healthy cluster.
+
+The nodes have no udev, no watchdog and an empty kernel log. Their load and memory statistics are the host's.
+"""
