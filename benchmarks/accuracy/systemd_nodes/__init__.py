@@ -3,5 +3,6 @@
 ``sandbox`` starts a lab and removes it. The other modules run inside the lab: ``node`` boots a single host,
 ``cluster`` operates the hosts of a generated site, and ``recording`` collects a healthy cluster.
 
-The nodes have no udev, no watchdog and an empty kernel log. Their load and memory statistics are the host's.
+The nodes have no udev, no watchdog and an empty kernel log. They see the host's statistics of load, memory
+and the receive backlog. The isolation prevents accidents, and is not suitable for untrusted programs.
 """

@@ -149,7 +149,7 @@ class Node:
         if self._process is None or self._process.poll() is not None:
             raise LabError(f"{self.name} is not running, so it cannot run: {script}")
         namespaces = f"/proc/{self._process.pid}/ns"
-        enter = ("nsenter", f"--target={self._process.pid}", "--mount", "--net", "--uts", "--ipc", "--cgroup")
-        enter += (f"--pid={namespaces}/pid_for_children", f"--time={namespaces}/time_for_children")
+        enter = ["nsenter", f"--target={self._process.pid}", "--mount", "--net", "--uts", "--ipc", "--cgroup"]
+        enter += [f"--pid={namespaces}/pid_for_children", f"--time={namespaces}/time_for_children"]
         prefix = (*_ENVIRONMENT, *enter, "setpriv", f"--bounding-set={_CAPABILITIES}")
         return shell(script, prefix, check=check)
