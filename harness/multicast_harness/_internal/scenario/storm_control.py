@@ -11,6 +11,8 @@ from multicast_harness._internal.scenario.fields import Rate
 from multicast_harness._internal.scenario.values import parse_rate
 
 EVERY_PORT = "all"
+_MAX_LIMIT_PER_S = 10**9
+"""One packet per nanosecond, which is the resolution of the kernel's rate limit."""
 _RATE = TypeAdapter(Rate).json_schema()
 
 
@@ -25,7 +27,8 @@ def parse_storm_control(value: Any) -> Any:
 
 
 def _parse_limit(value: Any) -> float:
-    return 0.0 if re.fullmatch(r"0+(\.0+)?\s*/\s*(ms|s|m|h)", str(value)) else parse_rate(value)
+    is_zero = re.fullmatch(r"0+(\.0+)?\s*/\s*(ms|s|m|h)", str(value))
+    return 0.0 if is_zero else parse_rate(value, _MAX_LIMIT_PER_S)
 
 
 StormControl = Annotated[

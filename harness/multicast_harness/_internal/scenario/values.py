@@ -102,11 +102,11 @@ def parse_on_off_or_settings(value: Any) -> bool:
         raise ValueError(msg) from error
 
 
-def parse_rate(value: Any) -> float:
+def parse_rate(value: Any, limit_per_s: float = MAX_RATE_PER_S) -> float:
     """Parse ``10/s`` or ``6/m`` to datagrams per second."""
     match = re.fullmatch(r"([0-9]+(?:\.[0-9]+)?)\s*/\s*(ms|s|m|h)", str(value))
-    if match is None or not 0 < float(match[1]) / _SECONDS_PER_UNIT[match[2]] <= MAX_RATE_PER_S:
-        msg = f'"{value}" is not a valid rate; use a value such as 10/s or 6/m, up to {MAX_RATE_PER_S}/s'
+    if match is None or not 0 < float(match[1]) / _SECONDS_PER_UNIT[match[2]] <= limit_per_s:
+        msg = f'"{value}" is not a valid rate; use a value such as 10/s or 6/m, up to {limit_per_s:.0f}/s'
         raise ValueError(msg)
     return float(match[1]) / _SECONDS_PER_UNIT[match[2]]
 

@@ -6,7 +6,7 @@ that crosses it today. It can decide the result of a change only where the traff
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterator
+from collections.abc import Hashable, Iterable, Iterator
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Generic, NamedTuple, TypeVar
@@ -42,12 +42,14 @@ class Aspect(StrEnum):
 class NewCrossing(Generic[_Hop]):
     """A hop at which a need's traffic is new in some ``aspects``. ``need`` is the title of the need.
 
-    ``packets`` has one packet for each connection of the need that is new there in the same aspects.
+    ``packets`` has one packet for each connection of the need that is new there in the same aspects. At a
+    port, ``switch_aspects`` holds the aspects that are also new to all other ports of the switch.
     """
 
     hop: _Hop
     need: str
     aspects: frozenset[Aspect]
+    switch_aspects: frozenset[Aspect] = frozenset()
     packets: list[Packet] = field(default_factory=list, compare=False)
 
     def describe(self) -> str:
@@ -105,7 +107,7 @@ class ProvenPaths:
     def _record(
         tested: dict[Hashable, _ProvenTraffic], connection: Connection, route: Route, hop: HostHop | PortHop
     ) -> None:
-        for place in _places(hop):
+        for place in (*_places(hop), *_switches(hop)):
             traffic = tested.setdefault(place, _ProvenTraffic())
             traffic.values.update(_values(connection, route, hop))
             traffic.largest_size = max(traffic.largest_size, route.size)
@@ -120,31 +122,27 @@ class ProvenPaths:
         ports: dict[Hashable, NewCrossing[PortHop]] = {}
         for need, connection, route in traced_routes(state):
             for hop in route.hops:
-                aspects = self._new_aspects(connection, route, hop)
+                aspects = self._new_aspects(connection, route, hop, _places(hop))
                 if not aspects:
                     continue
                 if isinstance(hop, HostHop):
                     at_card = NewCrossing(hop=hop, need=need.title, aspects=aspects)
                     cards.setdefault((need.name, hop, aspects), at_card).packets.append(route.packet)
                 else:
-                    key = (
-                        need.name,
-                        hop.port.key,
-                        hop.vlan,
-                        hop.is_standby,
-                        hop.routed,
-                        bool(hop.sender),
-                        aspects,
-                    )
-                    at_port = NewCrossing(hop=hop, need=need.title, aspects=aspects)
+                    of_switch = self._new_aspects(connection, route, hop, _switches(hop))
+                    role = hop.is_standby, hop.routed, bool(hop.sender)
+                    key = need.name, hop.port.key, hop.vlan, role, aspects, of_switch
+                    at_port = NewCrossing(hop=hop, need=need.title, aspects=aspects, switch_aspects=of_switch)
                     ports.setdefault(key, at_port).packets.append(route.packet)
         return NewCrossings(cards=list(cards.values()), ports=list(ports.values()))
 
-    def _new_aspects(self, connection: Connection, route: Route, hop: HostHop | PortHop) -> frozenset[Aspect]:
+    def _new_aspects(
+        self, connection: Connection, route: Route, hop: HostHop | PortHop, places: Iterable[Hashable]
+    ) -> frozenset[Aspect]:
         # A standby link is untested in both states, so it matters only if it must take over other traffic.
         tested = self._available if hop.is_standby else self._active
         aspects = set()
-        for place in _places(hop):
+        for place in places:
             traffic = tested.get(place)
             if traffic is None:
                 aspects.add(Aspect.PORT)
@@ -173,6 +171,11 @@ def _places(hop: HostHop | PortHop) -> tuple[Hashable, ...]:
     if isinstance(hop, HostHop):
         return (("card", *hop.card),)
     return hop.port.members or (hop.port.key,)
+
+
+def _switches(hop: HostHop | PortHop) -> list[Hashable]:
+    """Return the switches of a port, as places that are distinct from all ports."""
+    return [] if isinstance(hop, HostHop) else [("switch", name, None) for name in hop.switches]
 
 
 def _values(

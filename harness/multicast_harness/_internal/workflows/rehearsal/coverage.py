@@ -12,6 +12,7 @@ from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.fencing import FencingKind, FencingPolicy
 from multicast_harness._internal.site.corosync_keys import ChangeEffect, Trait, has_trait
 from multicast_harness._internal.workflows.change_check.check_result import CheckResult
@@ -23,6 +24,7 @@ from multicast_harness._internal.workflows.change_check.line_diff import (
 )
 from multicast_harness._internal.workflows.needs.catalogue import list_needs
 from multicast_harness._internal.workflows.needs.cluster_versions import has_redundant_ring
+from multicast_harness._internal.workflows.needs.crossings import traced_routes
 from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses
 from multicast_harness._internal.workflows.procedures.ordering.steps import StepAction, StepTransition
 from multicast_harness._internal.workflows.procedures.ordering.transients import restarts_link
@@ -202,9 +204,12 @@ def obstacles(states: Sequence[SiteState], source: str) -> Iterator[Unverified]:
     """Yield the reasons why no replica can be built. ``source`` is the name of corosync.conf."""
     direct_cables = states[0].setting.direct_cables
     for state in states:
+        needed = _needed_addresses(state)
         for host in state.hosts.values():
             file = host.configuration.ledger.source if host.configuration else source
-            for reason in unsupported_interfaces(host, direct_cables):
+            in_use = {own.interface for own in host.addresses if own.value.ip in needed}
+            unneeded = host.exits.keys() - in_use - set(host.querier_bridges)
+            for reason in unsupported_interfaces(host, direct_cables, unneeded):
                 problem = f"the replica cannot be built, because {reason}"
                 yield Unverified(file=file, reason=problem, code=AssumptionCode.NOT_SIMULATED)
         for node, config in state.running.items():
@@ -215,6 +220,17 @@ def obstacles(states: Sequence[SiteState], source: str) -> Iterator[Unverified]:
                     "/etc/hosts"
                 )
                 yield Unverified(file=source, reason=reason, code=AssumptionCode.NOT_SIMULATED)
+
+
+def _needed_addresses(state: SiteState) -> set[Address | None]:
+    """Return the addresses from and to which the needs send."""
+    addresses: set[Address | None] = set()
+    for need in list_needs(state):
+        for connection in need.connections:
+            addresses.update((connection.source, connection.destination))
+    for _, _, route in traced_routes(state):
+        addresses.add(route.packet.source)
+    return addresses
 
 
 def unrelated_hosts(

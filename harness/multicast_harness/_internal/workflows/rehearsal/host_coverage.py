@@ -26,10 +26,13 @@ _STRUCTURAL = frozenset(
 """The settings that reach a replica through the interfaces, VLANs and addresses of its hosts."""
 
 
-def unsupported_interfaces(host: Host, direct_cables: Collection[Card] = ()) -> Iterator[str]:
+def unsupported_interfaces(
+    host: Host, direct_cables: Collection[Card] = (), unneeded: Collection[str] = ()
+) -> Iterator[str]:
     """Describe the interfaces below the host's addresses and queriers that a replica cannot build.
 
-    ``direct_cables`` holds the cards that are cabled directly to another host.
+    ``direct_cables`` holds the cards that are cabled directly to another host. ``unneeded`` names the
+    interfaces that no need uses. A card can stand in for a tunnel below them.
     """
     for interface, paths in host.exits.items():
         if problem := _why_links_unsupported(host, paths, direct_cables):
@@ -38,6 +41,8 @@ def unsupported_interfaces(host: Host, direct_cables: Collection[Card] = ()) -> 
         for path in paths:
             layers += path.layers
         for name in dict.fromkeys(layers):
+            if interface in unneeded and host.tracer.interfaces[name].kind == "vxlan":
+                continue
             if problem := _why_unsupported(host, name):
                 yield f"{name} of {host.name} {problem}"
 

@@ -161,7 +161,8 @@ class Rehearsal:
         if trial.unmet:
             return self._describe_unmet_need(trial.unmet[0])
         if self.end_state.exit_code is ExitCode.FAILED:
-            return f"in the new state, {self.end_state.verdict.removeprefix('FAILED: ')}"
+            failure = f"in the new state, {self.end_state.verdict.removeprefix('FAILED: ')}"
+            return f"{failure}; mcast check-change shows the cause" if self.end_state.worse else failure
         return self._describe_unsafe_rollback()
 
     def _describe_unsafe_rollback(self) -> str:

@@ -22,6 +22,7 @@ from multicast_harness._internal.workflows.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.procedures.ordering.assessments import assessment_of
+from multicast_harness._internal.workflows.procedures.ordering.differences import with_resolved_names
 from multicast_harness._internal.workflows.procedures.ordering.search import Goal, OrderSearch
 from multicast_harness._internal.workflows.procedures.ordering.steps import StepAction, final_state
 from multicast_harness._internal.workflows.procedures.ordering.syntax import StepParser
@@ -297,7 +298,7 @@ def _unknown_needs(trial: ProcedureTrial) -> Iterator[Unverified]:
 
 def _missing_steps(parser: StepParser, state: SiteState) -> list[str]:
     """Return the steps that remain until a state equals NEW, with all devices on and fencing armed."""
-    missing = OrderSearch(parser, Goal.of(parser.new)).pending(state)
+    missing = OrderSearch(parser, Goal.of(parser.new)).pending(with_resolved_names(state, parser.new.config))
     missing += [f"power on {name}" for name in sorted(state.off)]
     if not state.is_armed:
         missing.append("start ha")

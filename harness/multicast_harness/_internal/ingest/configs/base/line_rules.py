@@ -64,6 +64,8 @@ class Selector(Enum):
     """Only the port, the VLAN and the addresses of the connected host count."""
     FRAME = auto()
     """Only the port, the VLAN and the size of a frame count."""
+    UNTAGGED = auto()
+    """Only untagged frames are affected."""
     MULTICAST = auto()
     """The statement cannot drop unicast traffic on a path that the model traces."""
 

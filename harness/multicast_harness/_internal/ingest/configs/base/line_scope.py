@@ -27,11 +27,13 @@ class LineScope:
 
     A line without ``subjects`` may apply to the whole switch. ``trusted_ports`` are exempt from the line.
     ``is_routed_only`` is true if the line configures the IP interface of a VLAN, which bridged frames bypass.
+    ``is_uniform`` is true for an unknown, global statement that cannot name a port, a VLAN or an address.
     """
 
     subjects: frozenset[str] = frozenset()
     trusted_ports: frozenset[str] = frozenset()
     is_routed_only: bool = False
+    is_uniform: bool = False
     rule: Rule | None = None
 
 
@@ -51,8 +53,16 @@ def line_scope(device: Device, ledger: LineCoverage, line: Line) -> LineScope:
         subjects=subjects,
         trusted_ports=_trusted_ports(ledger) if _ARP_INSPECTION.match(clause.text) else frozenset(),
         is_routed_only=_VLAN_INTERFACE.match(str(clause)) is not None,
+        is_uniform=not subjects and rule is None and not _may_name_subject(device, clause),
         rule=rule,
     )
+
+
+def _may_name_subject(device: Device, clause: Clause) -> bool:
+    """Return whether a statement or its block contains a number, or the name of a port or a VLAN."""
+    text = str(clause)
+    names = {*device.ports, *device.lags, *(vlan.name for vlan in device.vlans.values())}
+    return any(character.isdigit() for character in text) or not names.isdisjoint(text.split())
 
 
 def _named_subjects(device: Device, clause: Clause) -> frozenset[str]:

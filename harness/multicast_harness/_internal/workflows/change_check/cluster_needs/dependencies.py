@@ -37,10 +37,13 @@ from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.needs.switching import VlanSegment
 
 _Crossing = NewCrossing[HostHop] | NewCrossing[PortHop]
+_NEW_PATH = frozenset({Aspect.PORT, Aspect.VLAN})
+_OF_ONE_HOST = frozenset({Aspect.SENDER, Aspect.ADDRESS})
 _ASPECTS = {
     Selector.ANY: frozenset(Aspect),
     Selector.SENDER: frozenset({Aspect.PORT, Aspect.VLAN, Aspect.SENDER}),
     Selector.FRAME: frozenset({Aspect.PORT, Aspect.VLAN, Aspect.SIZE}),
+    Selector.UNTAGGED: _NEW_PATH,
     Selector.MULTICAST: frozenset({Aspect.GROUP}),
 }
 """The differences in the traffic to which each kind of line can react."""
@@ -207,6 +210,13 @@ def _can_react(line: IgnoredLine, crossing: _Crossing, state: SiteState) -> bool
         return any(
             _may_act_on(line.ruleset, host, replace(packet, interface=interface)) for packet in packets
         )
+    if isinstance(crossing.hop, PortHop):
+        if line.selector is Selector.UNTAGGED:
+            return crossing.hop.vlan == crossing.hop.port.untagged and not _NEW_PATH.isdisjoint(
+                crossing.aspects
+            )
+        if line.scope.is_uniform:  # It applies equally to the ports that already carry such traffic.
+            return not _ASPECTS[line.selector].isdisjoint(crossing.switch_aspects - _OF_ONE_HOST)
     return not _ASPECTS[line.selector].isdisjoint(crossing.aspects)
 
 

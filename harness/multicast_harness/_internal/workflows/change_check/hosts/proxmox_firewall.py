@@ -55,9 +55,6 @@ from multicast_harness._internal.workflows.needs.catalogue import knet_port
 _CLUSTER, _HOST = "cluster.fw", "host.fw"
 _MISSING = ""
 """The key of a file that the input lacks."""
-_TCP = 6
-_NODE_PORTS = {22: "SSH", 8006: "the Proxmox VE API"}
-_CLIENT_PORT = 49152
 
 
 class _Subject(NamedTuple):
@@ -376,13 +373,13 @@ def _flows_between(
     receiver_name = receiver.name or receiver.address
     targets_by_link = dict(receiver.addresses)
     flows = {}
-    for index, (link, source) in enumerate(sender.addresses):
+    for link, source in sender.addresses:
         target = targets_by_link.get(link, "")
         try:
             source_ip, target_ip = ip_address(source), ip_address(target)
         except ValueError:
             continue  # One end is a host name, or the receiver lacks this link.
-        for purpose, packet in _packets(cluster, link, source_ip, target_ip, is_first=index == 0):
+        for purpose, packet in _packets(cluster, link, source_ip, target_ip):
             outgoing = _Flow(sender=sender_name, receiver=receiver_name, purpose=purpose)
             incoming = replace(outgoing, direction=Direction.IN)
             flows[outgoing] = replace(packet, interface=interfaces[source])
@@ -391,17 +388,14 @@ def _flows_between(
 
 
 def _packets(
-    cluster: ClusterConfig, link: int, source: Address, target: Address, *, is_first: bool
+    cluster: ClusterConfig, link: int, source: Address, target: Address
 ) -> Iterator[tuple[str, Packet]]:
-    """Yield the purpose and the first packet of each connection on a link. Logins use the first link."""
+    """Yield the purpose and the first packet of each connection on a link."""
     port = knet_port(cluster, link) if cluster.transport is Transport.KNET else cluster.port
     token = Packet(protocol=UDP, source=source, destination=target, source_port=port, destination_port=port)
     yield f"corosync link {link}", token
     if cluster.transport.needs_multicast and cluster.group:
         yield "corosync multicast", replace(token, destination=cluster.group, source_port=port - 1)
-    if is_first:
-        for number, name in _NODE_PORTS.items():
-            yield name, replace(token, protocol=_TCP, source_port=_CLIENT_PORT, destination_port=number)
 
 
 def _blocked_flows(

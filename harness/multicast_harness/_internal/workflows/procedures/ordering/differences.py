@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import lru_cache
 
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
+from multicast_harness._internal.scenario.cluster_config.editing import file_text
+from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.devices import Port, vlan_subject
 from multicast_harness._internal.site.host_files import files_differ
 from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
@@ -188,3 +191,21 @@ def _connected_ports(state: SiteState, goal: SiteState, switch: str, host: str |
         if cable.switch == switch and cable.port:
             names |= _with_lags(state.switches[switch], goal.switches[switch], cable.port)
     return names
+
+
+def with_resolved_names(state: SiteState, config: ClusterConfig) -> SiteState:
+    """Give ``config`` to the nodes that have its text, and that resolve its ring names to its addresses.
+
+    A change to /etc/hosts gives the same corosync.conf other addresses, so no step has to install that file.
+    """
+    text, addresses = file_text(config), [node.addresses for node in config.nodes]
+
+    def is_equivalent(resolved: ClusterConfig) -> bool:
+        return file_text(resolved) == text and [node.addresses for node in resolved.nodes] == addresses
+
+    files = {node: config for node in state.files if is_equivalent(state.resolved_file(node))}
+    running = {node: config for node in state.running if is_equivalent(state.resolved_running(node))}
+    shared = config if file_text(state.shared_config) == text else state.shared_config
+    return replace(
+        state, files={**state.files, **files}, running={**state.running, **running}, shared_config=shared
+    )

@@ -125,10 +125,16 @@ FILTERS = (
     SOURCE_VALIDATION,
     unmodelled(
         Effect.INTERRUPTS,
+        "VLAN tagging on a port with several units",
+        rf"{JUNOS_PORT} (?:encapsulation flexible-ethernet-services|(?:flexible-)?vlan-tagging)",
+        selector=Selector.UNTAGGED,
+    ),
+    unmodelled(
+        Effect.INTERRUPTS,
         "VLAN translation",
         r"switchport (?:vlan (?:mapping|translation)|dot1q)|qinq|vlan (?:mapping|translate)",
         r"port vlan-mapping|switchport trunk native vlan tag|vlan dot1q tag native",
-        rf"encapsulation|{JUNOS_PORT} (?:encapsulation|(?:flexible-)?vlan-tagging)",
+        rf"encapsulation|{JUNOS_PORT} encapsulation",
         selector=Selector.FRAME,
     ),
     unmodelled(

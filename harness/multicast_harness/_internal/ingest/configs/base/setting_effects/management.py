@@ -58,7 +58,7 @@ MANAGEMENT = (
         r"privilege|login|line|(?:exec|session|idle)-timeout|transport (?:input|output|preferred)|alias",
         r"console|serial|terminal|cli|cli-session|prompt|set prompt|banner|header|set clibanner",
         r"ssh|sshcon|stelnet|sftp|scp|telnet|telnetcon|telnet-server|t?ftp|https?|https-server",
-        r"ip (?:ssh|scp|telnet|https?|t?ftp|finger|bootp|rcmd|authorized-managers)|web-management",
+        r"ip (?:ssh|scp|telnet|https?|t?ftp|finger|bootp|rcmd|authorized-managers)|web-management|web",
         r"rest|restconf|netconf\S*|nxapi|aruba-central|activate|manager|oobm|serviceport",
         r"crypto (?:pki|key|certificate|ca)|pki|public-key|rsa|ssl|key(?! chain)",
         r"(?:include|encrypt)-credentials|wsma|parser (?:cache|config|view)|shell processing|setup express",
