@@ -23,10 +23,10 @@ def collect_firewall(ask: Ask, node: Node) -> Iterator[Item]:
     """Yield the rules of every firewall that is active on a node."""
     has_ufw = re.search(r"(?mi)^ENABLED=\W?yes", node.files.get("/etc/ufw/ufw.conf", "")) is not None
     others = [
-        _command("nft-ruleset.txt", "nft list ruleset", _skip_unless_loaded(node, "nf_tables")),
-        _command("ipset-save.txt", "ipset save", _skip_unless_loaded(node, "ip_set")),
-        _command("firewalld.txt", "firewall-cmd --list-all-zones", node.skip_unless_running("firewalld")),
-        _command("ufw.txt", "ufw status verbose", None if has_ufw else ("absent", "ufw is not enabled")),
+        _command("nft-ruleset.txt", _skip_unless_loaded(node, "nf_tables")),
+        _command("ipset-save.txt", _skip_unless_loaded(node, "ip_set")),
+        _command("firewalld.txt", node.skip_unless_running("firewalld")),
+        _command("ufw.txt", None if has_ufw else ("absent", "ufw is not enabled")),
     ]
     pairs = [command for tool in _TOOLS for command in (_nft_save(node, tool), _legacy_save(node, tool))]
     items = run_commands(ask, [*pairs, *others])
@@ -38,8 +38,8 @@ def collect_firewall(ask: Ask, node: Node) -> Iterator[Item]:
     yield from (ruleset, *rest)
 
 
-def _command(name: str, line: str, skipped: _Skipped) -> Command:
-    return Command(name=name, line=line, scrub=redact_rules, skipped=skipped)
+def _command(key: str, skipped: _Skipped, program: str | None = None) -> Command:
+    return Command(key=key, program=program or "", scrub=redact_rules, skipped=skipped)
 
 
 def _skip_unless_loaded(node: Node, *modules: str) -> _Skipped:
@@ -61,17 +61,13 @@ def _program(node: Node, tool: str, variant: str) -> str | None:
     return f"{tool}-save" if is_variant else None
 
 
-def _save_line(program: str) -> str:
-    return program if program.startswith("ebtables") else f"{program} -c"
-
-
 def _nft_save(node: Node, tool: str) -> Command:
     # Decoding a rule can load nft_compat. Without that module, nft prints all rules in full.
     skipped = _skip_unless_loaded(node, "nf_tables", "nft_compat")
     program = _program(node, tool, "nft")
     if program is None:
         skipped = ("absent", f"{tool}-nft-save is not installed")
-    return _command(f"{tool}-save.txt", _save_line(program or f"{tool}-save"), skipped)
+    return _command(f"{tool}-save.txt", skipped, program)
 
 
 def _legacy_save(node: Node, tool: str) -> Command:
@@ -84,7 +80,7 @@ def _legacy_save(node: Node, tool: str) -> Command:
         skipped = ("absent", "the legacy back end has no tables")
     elif program is None:
         skipped = ("failed", f"legacy tables exist, but {tool}-legacy-save is not installed")
-    return _command(f"{tool}-legacy-save.txt", _save_line(program or f"{tool}-legacy-save"), skipped)
+    return _command(f"{tool}-legacy-save.txt", skipped, program)
 
 
 def _back_ends_in_use(nft: Item, legacy: Item) -> list[Item]:

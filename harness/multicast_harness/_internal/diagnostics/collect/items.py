@@ -8,6 +8,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from multicast_harness._internal.diagnostics.collect.commands import LISTINGS
 from multicast_harness._internal.secrets import redact_output
 
 Message = dict[str, Any]
@@ -47,10 +48,14 @@ class Item:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Command:
-    """A command whose output is stored in the archive as ``commands/NAME``."""
+    """A run of a command from the table ``LISTINGS``, in which ``key`` selects the row."""
 
-    name: str
-    line: str
+    key: str
+    arguments: tuple[str, ...] = ()
+    program: str = ""
+    """The implementation that replaces the program in the table, if the node has several."""
+    omitted_options: tuple[str, ...] = ()
+    """The options that the node does not support."""
     scrub: Scrubber = redact_output
     environment: Mapping[str, str] = field(default_factory=dict)
     accepted_codes: tuple[int, ...] = (0,)
@@ -62,6 +67,19 @@ class Command:
     """
     skipped: tuple[str, str] | None = None
     """The manifest status and the reason for skipping the command, or None if the command should run."""
+
+    @property
+    def name(self) -> str:
+        """The name of the file in the archive's ``commands`` folder."""
+        name = self.key.format(*self.arguments)
+        return name.replace(".json", ".txt") if "-j" in self.omitted_options else name
+
+    @property
+    def line(self) -> str:
+        """The command line."""
+        program, *words = shlex.split(LISTINGS[self.key].command_line(*self.arguments))
+        supported = (word for word in words if word not in self.omitted_options)
+        return shlex.join((self.program or program, *supported))
 
 
 def request(operation: str, timeout_s: float = TIMEOUT_S, **arguments: object) -> Message:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import glob
 import re
-import shlex
 from collections.abc import Iterator
 from dataclasses import replace
 
@@ -63,13 +62,12 @@ def _items(ask: Ask, node: Node) -> Iterator[Item]:
     interfaces = interfaces[:_MAX_INTERFACES]
     no_ipsec = None if node.has_module("xfrm_user") else ("absent", "the module xfrm_user is not loaded")
     commands = [
-        Command(name="ip6-rule.txt", line="ip -6 rule show", scrub=str),
-        Command(name="ip-neighbour-noarp.txt", line="ip neigh show nud noarp", scrub=str),
-        Command(name="ip-neighbour-proxy.txt", line="ip neigh show proxy", scrub=str),
-        # "ip xfrm state" would print keys.
-        Command(name="ip-xfrm-policy.txt", line="ip xfrm policy", scrub=str, skipped=no_ipsec),
-        Command(name="bridge-fdb.txt", line="bridge fdb show", scrub=_relevant_entries),
-        Command(name="tc-qdisc.txt", line="tc qdisc show", scrub=str),
+        Command(key="ip6-rule.txt", scrub=str),
+        Command(key="ip-neighbour-noarp.txt", scrub=str),
+        Command(key="ip-neighbour-proxy.txt", scrub=str),
+        Command(key="ip-xfrm-policy.txt", scrub=str, skipped=no_ipsec),
+        Command(key="bridge-fdb.txt", scrub=_relevant_entries),
+        Command(key="tc-qdisc.txt", scrub=str),
     ]
     *items, qdiscs = run_commands(ask, commands)
     yield from (*items, qdiscs)
@@ -93,8 +91,6 @@ def _traffic_control_commands(qdiscs: str, interfaces: list[str]) -> list[Comman
         if name not in interfaces:
             continue
         hooks = FILTER_HOOKS.get(kind, ())
-        for listing, *hook in [["filter", hook] for hook in hooks] or [["class"], ["filter"]]:
-            file = "-".join(["tc", listing, *hook, name])
-            line = shlex.join(["tc", listing, "show", "dev", name, *hook])
-            commands[line] = Command(name=f"{file}.txt", line=line, scrub=str)
+        for listing in [f"filter-{hook}" for hook in hooks] or ["class", "filter"]:
+            commands[listing, name] = Command(key=f"tc-{listing}-{{}}.txt", arguments=(name,), scrub=str)
     return list(commands.values())

@@ -93,7 +93,7 @@ def collect_logs(ask: Ask, node: Node, limits: LogLimits) -> Iterator[Item]:
         yield item
     has_journal = node.has_persistent_journal or node.has_volatile_journal
     skipped = None if has_journal else ("absent", "there is no journal")
-    boots = Command(name="boots.txt", line="journalctl --no-pager --list-boots", skipped=skipped)
+    boots = Command(key="boots.txt", skipped=skipped)
     for item in run_commands(ask, [boots]):
         failures += _ends_of_boots(item.text or "", node.time)
         yield item

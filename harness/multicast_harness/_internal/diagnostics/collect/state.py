@@ -4,10 +4,14 @@ from __future__ import annotations
 
 import json
 import re
-import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from multicast_harness._internal.diagnostics.collect.commands import (
+    CLUSTER_LISTINGS,
+    LISTINGS,
+    NETWORK_LISTINGS,
+)
 from multicast_harness._internal.diagnostics.collect.items import (
     Ask,
     Command,
@@ -43,34 +47,12 @@ _MAX_SYSCTLS = 4096
 _MAX_ADAPTERS = 64
 _HOST_NAME = re.compile(r"(?![\d.]+$)\w[\w.-]*")
 
-_IPROUTE = {
-    "ip-link.json": "ip -j -d -s -s link show",
-    "ip-address.json": "ip -j address show",
-    "ip-neighbour.json": "ip -j neigh show",
-    "ip-route.json": "ip -j route show table all",
-    "ip6-route.json": "ip -j -6 route show table all",
-    "ip-rule.json": "ip -j rule show",
-    "ip-maddress.txt": "ip maddress show",
-    "bridge-link.json": "bridge -j -d link show",
-    "bridge-vlan.json": "bridge -j -d vlan show",
-    "bridge-mdb.json": "bridge -j -d mdb show",
-    "tc-qdisc.json": "tc -j -s qdisc show",
-}
-_CLUSTER_TOOLS = {
-    "corosync-quorumtool.txt": "corosync-quorumtool -s",
-    "corosync-cfgtool-s.txt": "corosync-cfgtool -s",
-    "corosync-cfgtool-n.txt": "corosync-cfgtool -n",
-    "corosync-cmapctl-stats.txt": "corosync-cmapctl -m stats",
-    "pvecm-status.txt": "pvecm status",
-    "ha-manager-status.txt": "ha-manager status",
-    "pcs-status.txt": "pcs status",
-}
 _DAEMON_TOOLS = (
-    ("corosync", "ps-corosync.txt", "ps -C corosync -o pid,stat,wchan:20,comm"),
-    ("lldpd", "lldp.txt", "lldpcli show neighbors"),
-    ("ovs-vswitchd", "ovs-vsctl.txt", "ovs-vsctl show"),
-    ("ovs-vswitchd", "ovs-bond.txt", "ovs-appctl bond/show"),
-    ("chronyd", "chrony.txt", "chronyc -n tracking"),
+    ("corosync", "ps-corosync.txt"),
+    ("lldpd", "lldp.txt"),
+    ("ovs-vswitchd", "ovs-vsctl.txt"),
+    ("ovs-vswitchd", "ovs-bond.txt"),
+    ("chronyd", "chrony.txt"),
 )
 
 
@@ -97,7 +79,7 @@ def collect_identity(ask: Ask, node: Node, *, host: str, is_remote: bool) -> Ite
         "authkey_fingerprint": key.get("fingerprint"),
     }
     text = json.dumps(identity, indent=1) + "\n"
-    yield Item(path="commands/node.json", command="mcast collect", status="ok", text=text)
+    yield Item(path="commands/node.json", command=LISTINGS["node.json"].line, status="ok", text=text)
     if key["status"] not in ("ok", "absent"):
         detail = f"no fingerprint of the key: {key['detail']}"
         yield Item(path=f"files{key_file}", file=key_file, status=key["status"], detail=detail)
@@ -123,7 +105,7 @@ def collect_sysctls(ask: Ask, patterns: Sequence[str]) -> Item:
     is_complete = all(reply["status"] == "ok" and not reply["omitted"] for reply in replies)
     return Item(
         path="commands/sysctl.txt",
-        command="sysctl -a",
+        command=LISTINGS["sysctl.txt"].line,
         status="ok" if is_complete else "truncated" if lines else "failed",
         detail="selected keys, read from /proc/sys" if is_complete else "some keys could not be read",
         text="".join(lines) if lines else None,
@@ -132,35 +114,34 @@ def collect_sysctls(ask: Ask, patterns: Sequence[str]) -> Item:
 
 def collect_network(ask: Ask, node: Node) -> Iterator[Item]:
     """Yield the state of the interfaces, bridges, routes, sockets and adapters."""
-    yield from collect_routing(ask, node, tuple(_IPROUTE))
+    yield from collect_routing(ask, node, tuple(NETWORK_LISTINGS))
     # ss loads udp_diag through netlink. With PROC_ROOT it reads /proc instead, without memory statistics.
     environment = {} if node.has_module("udp_diag") else {"PROC_ROOT": "/proc/"}
-    sockets = Command(name="ss-udp.txt", line="ss -uanpm", environment=environment)
+    sockets = Command(key="ss-udp.txt", environment=environment)
     yield from run_commands(ask, [sockets, *_adapter_commands(node)])
 
 
 def collect_routing(ask: Ask, node: Node, names: Sequence[str]) -> Iterator[Item]:
     """Yield the iproute2 listings with the given file names, and the multicast routes."""
-    commands = [Command(name=name, line=_IPROUTE[name], scrub=redact_links) for name in names]
+    commands = [Command(key=name, scrub=redact_links) for name in names]
     while commands:
         items = run_commands(ask, commands)
         retries = [_older_form(command, item) for command, item in zip(commands, items, strict=True)]
         yield from (item for item, retry in zip(items, retries, strict=True) if retry is None)
         commands = [retry for retry in retries if retry is not None]
     # Without multicast routing in the kernel, "ip mroute" receives the unicast routes and can fail.
-    for family, line in (("ip", "ip mroute show"), ("ip6", "ip -6 mroute show")):
+    for family in ("ip", "ip6"):
         has_routing = f"/proc/net/{family}_mr_vif" in node.files
         skipped = None if has_routing else ("absent", "the kernel has no multicast routing")
-        yield from run_commands(ask, [Command(name=f"{family}-mroute.txt", line=line, skipped=skipped)])
+        yield from run_commands(ask, [Command(key=f"{family}-mroute.txt", skipped=skipped)])
 
 
 def _older_form(command: Command, item: Item) -> Command | None:
     """Return a fallback for a command that the node's kernel or iproute2 does not support."""
     if not command.name.endswith(".json") or not _lacks_json(item):
         return None
-    if "-d vlan" in command.line:  # the details need a newer kernel interface
-        return replace(command, line=command.line.replace(" -d", ""))
-    return replace(command, name=command.name.replace(".json", ".txt"), line=command.line.replace(" -j", ""))
+    option = "-d" if "-d vlan" in command.line else "-j"  # VLAN details need a newer kernel interface
+    return replace(command, omitted_options=(*command.omitted_options, option))
 
 
 def _lacks_json(item: Item) -> bool:
@@ -178,27 +159,20 @@ def _adapter_commands(node: Node) -> Iterator[Command]:
     """Yield the ethtool commands for existing adapters. An unknown name would trigger a module load."""
     for index, adapter in enumerate(node.adapters):
         skipped = ("failed", f"more than {_MAX_ADAPTERS} adapters") if index >= _MAX_ADAPTERS else None
-        for prefix, options in (("ethtool", []), ("ethtool-statistics", ["-S"]), ("ethtool-driver", ["-i"])):
-            line = shlex.join(["ethtool", *options, adapter])
-            yield Command(name=f"{prefix}-{adapter}.txt", line=line, skipped=skipped)
+        for key in ("ethtool-{}.txt", "ethtool-statistics-{}.txt", "ethtool-driver-{}.txt"):
+            yield Command(key=key, arguments=(adapter,), skipped=skipped)
 
 
 def collect_cluster(ask: Ask, node: Node) -> list[Item]:
     """Return the status of the cluster software and of other daemons."""
     has_device = bool(node.corosync_values("model")) or "corosync-qdevic" in node.daemons  # 15 characters
     commands = [
-        Command(name="corosync-version.txt", line="corosync -v"),
-        Command(name="pveversion.txt", line="pveversion"),
-        *(Command(name=name, line=line, is_cluster_tool=True) for name, line in _CLUSTER_TOOLS.items()),
+        Command(key="corosync-version.txt"),
+        Command(key="pveversion.txt"),
+        *(Command(key=key, is_cluster_tool=True) for key in CLUSTER_LISTINGS),
+        Command(key="corosync-cmapctl.txt", scrub=redact_settings, is_cluster_tool=True),
         Command(
-            name="corosync-cmapctl.txt",
-            line="corosync-cmapctl",
-            scrub=redact_settings,
-            is_cluster_tool=True,
-        ),
-        Command(
-            name="corosync-qdevice-tool.txt",
-            line="corosync-qdevice-tool -s -v",
+            key="corosync-qdevice-tool.txt",
             scrub=redact_settings,
             is_cluster_tool=True,
             skipped=None if has_device else ("absent", "corosync.conf has no quorum device"),
@@ -210,10 +184,10 @@ def collect_cluster(ask: Ask, node: Node) -> list[Item]:
             for command in commands
         ]
     if names := [name for name in node.corosync_values(r"ring\d_addr") if _HOST_NAME.fullmatch(name)]:
-        line = shlex.join(["getent", "hosts", *names])  # exits with 2 if a name is unknown
-        commands.append(Command(name="getent-hosts.txt", line=line, accepted_codes=(0, 2)))
-    for daemon, name, line in _DAEMON_TOOLS:
-        commands.append(Command(name=name, line=line, skipped=node.skip_unless_running(daemon)))
+        # getent exits with 2 if a name is unknown.
+        commands.append(Command(key="getent-hosts.txt", arguments=tuple(names), accepted_codes=(0, 2)))
+    for daemon, key in _DAEMON_TOOLS:
+        commands.append(Command(key=key, skipped=node.skip_unless_running(daemon)))
     return run_commands(ask, commands)
 
 

@@ -6,6 +6,7 @@ import json
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
+from multicast_harness._internal.diagnostics.collect.commands import LISTINGS
 from multicast_harness._internal.ingest.bundles.catalogue import file_kind
 from multicast_harness._internal.ingest.bundles.limits import InputFileError
 from multicast_harness._internal.ingest.bundles.model import (
@@ -25,6 +26,7 @@ MANIFEST = "manifest.json"
 _VERSION = 1
 _MAX_DETAIL = 200
 _KERNEL_STATE = "state/"
+_IGNORED = tuple(f"commands/{name}" for name, listing in LISTINGS.items() if listing.ignored)
 _FOLDERS = {"logs": MemberKind.LOG, "commands": MemberKind.OUTPUT, "probes": MemberKind.OUTPUT}
 _REASONS = {
     "truncated": "the collector kept only a part of this item",
@@ -60,8 +62,8 @@ def read_collected(root: str, manifest: Member, files: Mapping[str, Member], *, 
         for path, member in files.items()
         if path != MANIFEST and _is_usable(listed.get(path, {}), member)
     ]
-    # A replica reports the gaps in its own items.
-    expected = [item for item in items if not item.get("path", "").startswith(_KERNEL_STATE)]
+    # A replica reports the gaps in its own items, and the diagnosis does not miss an output that it ignores.
+    expected = [item for item in items if not item.get("path", "").startswith((_KERNEL_STATE, *_IGNORED))]
     gaps = _gaps(snapshot, [item for item in expected if is_whole or item.get("path") in files], files)
     return Inputs(
         members=tuple(member for member in members if not member.item.startswith(_KERNEL_STATE)),

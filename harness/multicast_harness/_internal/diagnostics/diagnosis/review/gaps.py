@@ -70,10 +70,12 @@ class Gap:
 
     ``at`` is the input line, or None for a live measurement. ``reason`` never quotes free text from the
     input, because the input may contain secrets. ``is_uneventful`` marks an unknown log message from outside
-    the cluster that reports no problem. It is not checked if the cluster is known to work.
+    the cluster that reports no problem. It is not checked if the cluster is known to work. ``node``
+    names a node that the line reports as lost. The line is harmless if the node was removed.
     """
 
     kind: GapKind
     reason: str
     at: Place | None = None
     is_uneventful: bool = False
+    node: str = ""

@@ -4,31 +4,9 @@ from __future__ import annotations
 
 import re
 
-_ARCHIVE_COMMANDS = {
-    "ip-link": "ip -j -d -s -s link show",
-    "ip-address": "ip -j address show",
-    "ip-neighbour": "ip -j neigh show",
-    "ip-route": "ip -j route show table all",
-    "ip6-route": "ip -j -6 route show table all",
-    "ip-rule": "ip -j rule show",
-    "ip-maddress": "ip maddress show",
-    "bridge-link": "bridge -j -d link show",
-    "bridge-vlan": "bridge -j -d vlan show",
-    "bridge-mdb": "bridge -j -d mdb show",
-    "tc-qdisc": "tc -j -s qdisc show",
-    "ss-udp": "ss -uanpm",
-    "getent-hosts": "getent hosts",
-    "corosync-version": "corosync -v",
-    "corosync-cfgtool-s": "corosync-cfgtool -s",
-    "corosync-cfgtool-n": "corosync-cfgtool -n",
-    "corosync-cmapctl-stats": "corosync-cmapctl -m stats",
-    "pvecm-status": "pvecm status",
-    "pcs-status": "pcs status",
-    "ha-manager-status": "ha-manager status",
-}
-"""The commands whose output ``mcast collect`` stores under a name that differs from the command line."""
-_ETHTOOL = re.compile(r"ethtool-(?:(?P<what>statistics|driver)-)?(?P<interface>.+)")
-_ETHTOOL_OPTIONS = {"statistics": "-S ", "driver": "-i ", None: ""}
+from multicast_harness._internal.diagnostics.collect.commands import LISTINGS, find_command_line
+
+_NO_PAGER = " --no-pager"
 _IN_ARCHIVE = re.compile(r"(?:commands|probes)/(?P<name>.+?)(?:\.txt|\.json)?")
 _SOSREPORT = re.compile(r"[a-z][\w-]*?_\S+")
 """Matches the file names of sosreport, which replaces the spaces of a command line with underscores."""
@@ -66,13 +44,18 @@ def normalise_command(command: str) -> str:
 
     A file is represented by the ``cat`` command that prints it.
     """
-    command = _PROGRAM_PATH.sub("", command.strip())
+    command = _PROGRAM_PATH.sub("", command.strip()).replace(_NO_PAGER, "")
     if command.startswith(("/", "files/")):
         return f"cat {command.removeprefix('files')}"
     if member := _IN_ARCHIVE.fullmatch(command):
-        if ethtool := _ETHTOOL.fullmatch(member["name"]):
-            return f"ethtool {_ETHTOOL_OPTIONS[ethtool['what']]}{ethtool['interface']}"
-        return _ARCHIVE_COMMANDS.get(member["name"], member["name"])
+        command = find_command_line(member["name"]) or member["name"]
+        return command.replace(_NO_PAGER, "")
     if _SOSREPORT.fullmatch(command) and not command.startswith(("crm_mon", "cman_tool")):
         return command.replace("_", " ")
     return command
+
+
+def ignored_commands() -> dict[str, str]:
+    """Map a pattern for each collected command whose output the diagnosis ignores to the output's subject."""
+    ignored = (listing for listing in LISTINGS.values() if listing.ignored)
+    return {re.escape(normalise_command(listing.line)): listing.ignored for listing in ignored}

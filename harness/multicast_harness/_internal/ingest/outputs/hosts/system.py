@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 
+from multicast_harness._internal.diagnostics.collect.commands import LISTINGS
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
     CorosyncUnreachable,
     KeyFingerprint,
@@ -15,19 +16,20 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import
     CorosyncVersion,
     RunningDaemons,
 )
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import GapKind
+from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
+from multicast_harness._internal.ingest.outputs.base.commands import ignored_commands
 from multicast_harness._internal.ingest.outputs.base.output_format import NEVER, ParseContext, define_format
 from multicast_harness._internal.ingest.outputs.base.records import Record, accept_all, text_of, words_of
 from multicast_harness._internal.ingest.outputs.hosts import keepalived
 
-_IRRELEVANT = (
-    r"cat /proc/(?:uptime|net/vlan/config)$|cat /etc/(?:hostname|os-release)$|journalctl --list-boots"
-)
+_IRRELEVANT = r"cat /proc/(?:uptime|net/vlan/config)$|cat /etc/(?:hostname|os-release)$"
 _NOT_CHECKED = {
     r"cat /proc/(?:loadavg|meminfo|pressure/\w+)$": "CPU, memory and I/O load",
     r"cat /proc/net/mcfilter6?$": "source filters of group memberships",
     r"cat /etc/pve/ha/resources\.cfg$": "HA resources",
-    r"chronyc ": "time synchronisation",
+    r"cat /etc/systemd/network/[^/]+\.link$": "the names and link settings that udev assigns at boot",
+    r"chronyc ": LISTINGS["chrony.txt"].ignored,
+    **ignored_commands(),
 }
 _UNAVAILABLE = re.compile(
     r"^(?:(?:Cannot get [\w ]+|netlink error): Operation not supported|no stats available|No data available)$"
@@ -81,15 +83,24 @@ def _proxmox_version(sheet: ParseContext) -> None:
 
 _HA_ROW = re.compile(r"(?:quorum|master|lrm|service|fencing) \S")
 _HA_PROBLEM = re.compile(r"^quorum (?!OK)|old timestamp|lost_\w+_lock|, (?:error|fence|recovery)\)")
+_HA_LOST_NODE = re.compile(r"lrm (?P<node>\S+) \(old timestamp")
+_HA_SERVICE = re.compile(r"service \S+ \((?P<node>[^\s,]+), (?!ignored)")
+_HA_REASON = "the HA manager reports a lost node, lock or service"
 
 
 def _ha_status(sheet: ParseContext) -> None:
+    """Parse ``ha-manager status``. A removed node is listed as lost, which matters if it has services."""
     sheet.is_evaluated = True
+    in_use = {match["node"] for line in sheet.block.lines if (match := _HA_SERVICE.match(line.text))}
     for line in sheet.block.lines:
-        if _HA_ROW.match(line.text):
-            sheet.at(line)
-            if _HA_PROBLEM.search(line.text):
-                sheet.report(line, "the HA manager reports a lost node, lock or service")
+        if not _HA_ROW.match(line.text):
+            continue
+        at = sheet.at(line)
+        if lost := _HA_LOST_NODE.match(line.text):
+            node = "" if lost["node"] in in_use else lost["node"]
+            sheet.gaps.append(Gap(kind=GapKind.UNEXPLAINED, reason=_HA_REASON, at=at, node=node))
+        elif _HA_PROBLEM.search(line.text):
+            sheet.report(line, _HA_REASON)
 
 
 def _open_vswitch(sheet: ParseContext) -> None:
