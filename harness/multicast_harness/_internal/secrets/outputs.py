@@ -17,16 +17,20 @@ LOG_HEADER = re.compile(r"(?:[A-Z][a-z]{2} +\d+ [\d:.]+|\d[\w:.+-]{18,32}) \S+ (
 _LOG_HINTS = (
     "pass", "secret", "psk", "pwd", "key", "credential", "communit", "bearer", "authorization", "token=",
     "token:", "token\"", "-token", "://", "iscsi:", "ipmitool", "fence_", "snmp", "mysql", "curl", "$",
+    "identified ",
 )  # fmt: skip
 _LOG_SECRET = re.compile(
     r"(?:passw(?:or)?d|passphrase|secret|auth_pass|\bpsk|credentials?|\bbearer)[\w-]{0,30}+(?! from [\d.]{7})"
     r"|(?<![a-z\d/])(?:pass|pwd|(?:api|auth|access|private|shared)?key|community|authorization)(?=[\"']?\s*[=:])"
     r"|\s--[\w-]{0,30}(?:pass|key|token|community)\b|=iscsi(?=:\S{1,500}@)"
+    r"|\bidentified (?:with \S+ (?:by|as)|by)(?= ['\"])"
     r"|\b(?:ipmitool|sshpass|snmp(?:bulk)?(?:walk|get|set|trap)|mysql\w{0,9}|curl|fence_\w{1,30})(?=\s+-)",
     re.IGNORECASE,
 )
 _PROGRAM = r"""(?P<program>[\w./+-]{1,200}+)(?=['"]?[ \t]+\S)"""
 _ANNOUNCEMENT = r"(?:command(?: ?line)?|cmd(?:line)?|script|exec[\w-]{0,12}|running)"
+_SYSTEMD = r"\bsystemd(?:\[\d+\])?: "
+_TRANSIENT_UNIT = r"(?:run-\S+ - (?:\[systemd-run\] )?|(?:\S+ - )?(?=/))"
 _COMMAND_LINES = tuple(
     re.compile(pattern)
     for pattern in (
@@ -38,6 +42,13 @@ _COMMAND_LINES = tuple(
         rf"(?<![\w./+-])(?=[\w./+-]{{0,200}}(?:/(?:s?bin|libexec)/|\.(?:sh|py|pl)\b)){_PROGRAM}",
         # Any word before an option. The score -INFINITY and error names such as -EBUSY are not options.
         rf"(?<![\w./+-]){_PROGRAM}(?='? '?--?(?!INFINITY|E[A-Z]{{2,14}}\b)[A-Za-z])",
+        # The description of a transient unit, which is the command line that systemd-run was given.
+        rf"{_SYSTEMD}(?:Failed to )?[A-Z]?[a-z]+ {_TRANSIENT_UNIT}{_PROGRAM}",
+        # The text that systemd rejects in a unit file or an environment file, often a part of a password.
+        rf"{_SYSTEMD}\[?/\S+:\d+[:\]](?: [A-Za-z]+,?){{1,3}}:?(?= )",
+        rf"{_SYSTEMD}(?:\S+ )?Ignoring invalid environment(?: assignment)?(?= )",
+        # The arguments of a process in a record of the audit system.
+        r"\b(?:proctitle|argc)(?==)",
     )
 )
 """The ways to recognise a program with arguments in a log message. Any argument may be a secret."""

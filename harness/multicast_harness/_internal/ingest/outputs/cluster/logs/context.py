@@ -61,8 +61,10 @@ _Line = tuple[int, str, float | None]
 
 def redact_other_programs(line: str) -> str:
     """Apply the strict secret filter to a log line, unless it comes from the kernel or a cluster daemon."""
-    program = split_any_line(line[:_MAX_LENGTH])[4]
-    is_known = program is None or program == COROSYNC or (program in PROGRAMS and program != "systemd")
+    _, _, _, _, program, _, message = split_any_line(line[:_MAX_LENGTH])
+    if program is None and message.startswith("["):
+        program = COROSYNC
+    is_known = program == COROSYNC or (program in PROGRAMS and program != "systemd")
     return line if is_known else redact_journal(line.lstrip())
 
 
