@@ -22,14 +22,23 @@ def find_hunks(old: str, new: str) -> tuple[Hunk, ...]:
 
 
 def apply_hunks(text: str, hunks: Iterable[Hunk]) -> str:
-    """Return a patched text. Raises ValueError if the text lacks a line that a hunk removes."""
+    """Return a patched text. Raises ValueError if the text lacks a line that a hunk removes.
+
+    The line endings of the hunks do not matter. Added lines get those of the text's first line.
+    """
     lines = text.split("\n")
+    ending = "\r" if lines[0].endswith("\r") else ""
     for hunk in sorted(hunks, reverse=True):
         end = hunk.start + len(hunk.removed)
-        if end > len(lines) or tuple(lines[hunk.start : end]) != hunk.removed:
+        if end > len(lines) or _without_endings(lines[hunk.start : end]) != _without_endings(hunk.removed):
             raise ValueError(f"the patch does not apply at line {hunk.start + 1}")
-        lines[hunk.start : end] = hunk.added
-    return "\n".join(lines)
+        lines[hunk.start : end] = [line + ending for line in _without_endings(hunk.added)]
+    # No line feed follows the last element of the list.
+    return "\n".join(lines).removesuffix(ending)
+
+
+def _without_endings(lines: Iterable[str]) -> list[str]:
+    return [line.rstrip("\r") for line in lines]
 
 
 def format_patch(name: str, hunks: Iterable[Hunk]) -> str:
@@ -50,7 +59,7 @@ def format_patch(name: str, hunks: Iterable[Hunk]) -> str:
 def parse_patch(text: str) -> list[Hunk]:
     """Return the hunks of a diff that ``format_patch`` has written. Raises ValueError."""
     hunks: list[Hunk] = []
-    for number, line in enumerate(text.removesuffix("\n").split("\n")[2:], 3):
+    for number, line in enumerate(_without_endings(text.removesuffix("\n").split("\n")[2:]), 3):
         if header := _HEADER.fullmatch(line):
             start = int(header["first"]) - bool(int(header["count"]))
             hunks.append(Hunk(start, (), ()))

@@ -13,6 +13,7 @@ from typing import IO
 
 from multicast_harness._internal.diagnostics.diagnosis.facts import Place
 from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
+from multicast_harness._internal.ingest.outputs.base.journal_json import TIMESTAMP_FIELD
 from multicast_harness._internal.ingest.outputs.base.output_format import Block, OutputFormat
 from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput, Section
 from multicast_harness._internal.ingest.outputs.base.terminal_cleanup import displayed_lines
@@ -193,8 +194,8 @@ def read_log(
 
 
 def _needs_cleaning(text: str) -> bool:
-    """Return whether part of a log was captured from a terminal, a web page or an email."""
-    return text.startswith(">") or any(sign in text for sign in (*"\x1b\x08\r\xa0", "```"))
+    """Return whether part of a log was captured from a terminal, a web page or an email, or is JSON."""
+    return text.startswith(">") or any(sign in text for sign in (*"\x1b\x08\r\xa0", "```", TIMESTAMP_FIELD))
 
 
 def _chunks(stream: IO[bytes]) -> Iterator[str]:

@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 
 from multicast_harness._internal.ingest.outputs.base.calendar import ANY_TIMESTAMP
+from multicast_harness._internal.ingest.outputs.base.journal_json import as_log_line
 
 _TIME = r"\d\d:\d\d:\d\d(?:[.,]\d+)?"
 _LOG_LINE = re.compile(
@@ -22,6 +23,8 @@ _LOG_LINE = re.compile(
 _PROGRAM = re.compile(r"(?:^|\s)(?P<name>[A-Za-z][\w./-]*)(?:\[\d+\]|(?<=kernel)): +(?P<message>.*)$")
 _REPEATED = re.compile(r"message repeated (?P<count>\d{1,9}) times: \[ *(?P<message>.*)\]$")
 _MAX_LENGTH = 2000
+MAX_WRAPS = 2
+_MAIL_WIDTHS = range(70, 81)
 _GUEST = r"(?:tap\d+i\d+|veth\w+|fw(?:br|pr|ln)\d+[ip]\d+|vnet\d+)"
 """Matches the interfaces that a hypervisor creates for its guests."""
 
@@ -67,7 +70,14 @@ _SESSION = re.compile(r"pam_unix\(\S+:session\): session (?:opened|closed) for u
 
 def is_log_line(text: str) -> bool:
     """Return whether a line starts like a line of syslog, the journal, dmesg or a switch log."""
-    return _LOG_LINE.search(text[:200]) is not None
+    return _LOG_LINE.search(as_log_line(text)[:200]) is not None
+
+
+def is_wrapped(previous: str, text: str) -> bool:
+    """Return whether a mail program may have moved the first word of a line from the previous line."""
+    first_word = text.strip().partition(" ")[0]
+    is_full = bool(first_word) and len(previous) + len(first_word) >= _MAIL_WIDTHS.start
+    return is_full and len(previous) < _MAIL_WIDTHS.stop and not text.startswith("-- ")
 
 
 def is_routine(text: str) -> bool:

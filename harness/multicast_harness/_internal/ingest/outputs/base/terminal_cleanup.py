@@ -1,13 +1,15 @@
 """Reconstruct text as it was displayed, removing the artefacts of terminals, pagers and mail clients.
 
 Pasted input is only ever treated as text. Control sequences that move the cursor or erase (ECMA-48 section
-8.3) are emulated, because pagers use them to remove their prompts. All others are discarded. This module is
-independent of any output format.
+8.3) are emulated, because pagers use them to remove their prompts. All others are discarded. The entries of
+a journal in JSON are displayed as ordinary log lines.
 """
 
 from __future__ import annotations
 
 import re
+
+from multicast_harness._internal.ingest.outputs.base.journal_json import as_log_line
 
 _CSI = r"(?:\x1b\[|\x9b|\^\[\[)"
 """Matches the ANSI control sequence introducer (CSI).
@@ -70,7 +72,7 @@ def displayed_lines(text: str) -> list[str]:
 
     A carriage return within a line starts a new line, unless a pager uses it to overwrite its prompt.
     """
-    return _strip_quote_markers([_clean_line(row) for row in _rows(text)])
+    return _strip_quote_markers([_clean_line(as_log_line(row)) for row in _rows(text)])
 
 
 def pager_lines(text: str) -> set[int]:

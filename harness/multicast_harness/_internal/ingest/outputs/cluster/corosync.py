@@ -13,7 +13,7 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds im
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.log_context import LogContext
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import NodeLog
 from multicast_harness._internal.diagnostics.diagnosis.review.gaps import GapKind
-from multicast_harness._internal.ingest.outputs.base.log_lines import is_log_line
+from multicast_harness._internal.ingest.outputs.base.log_lines import MAX_WRAPS, is_log_line, is_wrapped
 from multicast_harness._internal.ingest.outputs.base.output_format import Block, ParseContext, define_format
 from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput
 from multicast_harness._internal.ingest.outputs.base.text import Line
@@ -68,8 +68,6 @@ _LOGGED = (
     rf"|^[^#!]{{0,200}}?(?:{'|'.join(map(re.escape, KEEPALIVED_WORDS))})"  # not in a configuration's comment
 )
 """Matches a log line by its program or subsystem name, or by a cluster-related message."""
-_MAIL_WIDTHS = range(70, 81)
-_MAX_WRAPS = 2
 _MAX_FRAGMENTS = 200
 """The number of lines that are searched for messages without a prefix. Later lines remain unrecognised."""
 _IN_A_LOG = ("corosync", *_PROGRAMS, *(f"[{name}" for name in _SUBSYSTEMS), *_MESSAGES, *KEEPALIVED_WORDS)
@@ -124,7 +122,9 @@ def read_contexts(reading: ParsedOutput, lines: Sequence[Line], host: str) -> tu
             start = line.number if line.number in of_nodes and line.text.strip("-=_* ") else 0
         elif is_log_line(line.text) or has_device_timestamp(line.text):
             start = line.number
-        elif start and line.number - start <= _MAX_WRAPS and _is_wrapped(lines[line.number - 2], line):
+        elif (
+            start and line.number - start <= MAX_WRAPS and is_wrapped(lines[line.number - 2].text, line.text)
+        ):
             wrapped[start] = line.number
         else:
             start = 0
@@ -133,13 +133,6 @@ def read_contexts(reading: ParsedOutput, lines: Sequence[Line], host: str) -> tu
     recorder = ContextRecorder()
     recorder.add(list(messages), list(messages.values()))
     return tuple(replace(context, wrapped=wrapped) for context in recorder.finish(reading.source, host))
-
-
-def _is_wrapped(previous: Line, line: Line) -> bool:
-    """Return whether a mail program may have moved the first word of a line from the previous line."""
-    first_word = line.text.strip().partition(" ")[0]
-    is_full = bool(first_word) and len(previous.text) + len(first_word) >= _MAIL_WIDTHS.start
-    return is_full and len(previous.text) < _MAIL_WIDTHS.stop and not line.text.startswith("-- ")
 
 
 FORMATS = (define_format("log of corosync", _LOGGED, _log, holds=_IN_A_LOG),)

@@ -7,7 +7,9 @@ stores the tag, the port and the reason for disabling it, but no other text, whi
 from __future__ import annotations
 
 import re
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
+from dataclasses import replace
+from itertools import pairwise
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.switch_state import (
     PortState,
@@ -18,7 +20,7 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.switch_state i
 )
 from multicast_harness._internal.diagnostics.diagnosis.observation import Place
 from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
-from multicast_harness._internal.ingest.outputs.base.log_lines import is_log_line
+from multicast_harness._internal.ingest.outputs.base.log_lines import MAX_WRAPS, is_log_line, is_wrapped
 from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness._internal.ingest.outputs.base.symptoms import is_alarming, is_prose
 from multicast_harness._internal.ingest.outputs.base.text import Line
@@ -86,6 +88,7 @@ _ROUTINE = re.compile(
 )
 """Matches logins and commands, and the attempt to recover a port, whose result is logged separately."""
 _MAX_WARNING_SEVERITY = 4
+_TERMINAL_WIDTH = 80
 _NOTABLE = re.compile(r"SPANTREE|STP|LACP|PORT_CHANNEL|^EC-|MLAG|VPC|STACK|IGMP|PIM|STORM|ST_CTL|MAC_|DDOS")
 """Matches the tags that concern forwarding. Such a message is kept even if its severity is low or unknown."""
 _NOT_CHECKED = "the logging settings and routine messages of switches"
@@ -173,7 +176,7 @@ def _log(sheet: ParseContext) -> None:
     is_own_output = _COMMAND.match(sheet.block.command) is not None
     if not any(is_switch_message(line.text) for line in sheet.block.lines):
         is_own_output = is_own_output and "messages" in sheet.block.command  # another platform, unless Junos
-    for line in sheet.block.lines:
+    for line in _unwrapped(sheet):
         is_message = is_switch_message(line.text)
         is_included = _is_continuation(line.text, logs) or (is_own_output and _is_output(line.text, logs))
         if not is_message and not is_included:
@@ -195,6 +198,32 @@ def _log(sheet: ParseContext) -> None:
     for host, (at, events) in logs.items():
         sheet.facts.append(SwitchLog(where=host, at=at, events=tuple(events)))
     sheet.gaps.append(Gap(kind=GapKind.NOT_CHECKED, reason=_NOT_CHECKED))
+
+
+def _unwrapped(sheet: ParseContext) -> Iterator[Line]:
+    """Yield the lines, with each wrapped message in one line. Mark the continuations as recognised."""
+    lines = sheet.block.lines
+    for index, line in enumerate(lines):
+        if line.number in sheet.understood:
+            continue
+        text = line.text
+        if is_switch_message(text) and is_log_line(text):
+            for previous, following in pairwise(lines[index : index + MAX_WRAPS + 1]):
+                if not _is_wrapped_message(previous, following):
+                    break
+                # A terminal breaks a line within a word, and a mail program between words.
+                text += ("" if len(previous.text) == _TERMINAL_WIDTH else " ") + following.text
+                sheet.at(following)
+        yield replace(line, text=text)
+
+
+def _is_wrapped_message(previous: Line, line: Line) -> bool:
+    """Return whether a line continues the previous line, and starts neither a message nor a sentence."""
+    if line.number != previous.number + 1 or not is_wrapped(previous.text, line.text):
+        return False
+    is_sentence = re.match(r"[A-Z][a-z]*,? [a-z]", line.text)
+    has_header = is_log_line(line.text) or is_switch_message(line.text) or STAMP.search(line.text, 0, 60)
+    return not (is_sentence or has_header)
 
 
 def _is_output(text: str, switches: Collection[str]) -> bool:
