@@ -21,6 +21,7 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     Fact,
     TotemSettings,
 )
+from multicast_harness._internal.diagnostics.diagnosis.removals import without_removed
 from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
 from multicast_harness._internal.diagnostics.diagnosis.review.summary import review
 from multicast_harness._internal.ingest.bundles import STDIN
@@ -57,6 +58,7 @@ def observed_faults(material: Material, *, size: int, imported: Collection[LineK
     facts = [fact for own in hosts.values() for fact in own]
     if not_state.issuperset(map(_line_of, facts)) and not_state.issuperset(map(_line_of, gaps)):
         return []
+    hosts = {host: list(without_removed(own, facts)) for host, own in hosts.items()}
     statuses = _status_faults(material, hosts, size)
     found = list(dict.fromkeys(statuses.values()))
     case = FactIndex(tuple(facts))

@@ -54,6 +54,7 @@ from multicast_harness._internal.diagnostics.diagnosis.patterns import (
     LossShape,
     classify_loss,
 )
+from multicast_harness._internal.diagnostics.diagnosis.removals import without_removed
 from multicast_harness._internal.diagnostics.diagnosis.topics.corosync.link_peers import with_link_peers
 from multicast_harness._internal.diagnostics.diagnosis.traffic import Traffic, find_traffic
 from multicast_harness._internal.net.protocols.probes.program import Cast
@@ -135,7 +136,8 @@ class FactIndex:
 
     def __init__(self, facts: Iterable[Fact], log_contexts: Iterable[LogContext] = ()) -> None:
         self.log_contexts = tuple(log_contexts)
-        self.facts = with_link_peers(tuple(map(with_canonical_addresses, facts)))
+        given = tuple(facts)
+        self.facts = with_link_peers(tuple(map(with_canonical_addresses, without_removed(given, given))))
         self._cache: dict[object, object] = {}
         self.pairs = tuple(_pairs(self.all(ProbeFigures)))
         groups = [pair.multicast.group for pair in self.pairs] or [flow.group for flow in self.traffic.flows]

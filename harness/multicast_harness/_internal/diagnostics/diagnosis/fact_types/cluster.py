@@ -100,7 +100,8 @@ class ClusterSeen(DescribedFact):
     If the output lists no votes, ``expected`` is the number of configured nodes. ``qdevice`` means that a
     quorum device also votes. ``local_time_s`` is the date in the output, in seconds since 1970 as if the
     node's time zone were UTC. ``ring`` is the ring ID, which identifies the membership, and ``cluster`` is
-    the name of the cluster.
+    the name of the cluster. If the output has node IDs, ``member_ids`` lists those of the members, and
+    ``left_ids`` pairs each missing node with its ID.
     """
 
     subject: ClassVar[str] = "cluster membership and votes"
@@ -118,6 +119,8 @@ class ClusterSeen(DescribedFact):
     ring: str = field(default="", repr=False, compare=False)
     cluster: str = field(default="", repr=False, compare=False)
     config_version: int | None = field(default=None, repr=False, compare=False)
+    member_ids: tuple[str, ...] = field(default=(), repr=False, compare=False)
+    left_ids: tuple[tuple[str, str], ...] = field(default=(), repr=False, compare=False)
 
     @property
     def is_isolated(self) -> bool:

@@ -160,6 +160,7 @@ _TEMPLATES = {
     K.LINK_DOWN: "{link}{to_peer} went down",
     K.LINK_UP: "{link}{to_peer} came up",
     K.LINK_CONFIGURED: "corosync configured {link}",
+    K.RELOADED: "corosync reloaded its configuration",
     K.NO_LINKS: "{link}{to_peer} did not come up",
     K.SOCKET_ERROR: "corosync could not set up a socket{detail}",
     K.JOIN_LIMIT: "the kernel had no buffer space for corosync to join its multicast group",
@@ -251,7 +252,7 @@ _RECOVERIES = frozenset(
 )
 _NEUTRAL = frozenset(
     {K.STARTED, K.BOOT, K.VRRP_STARTED, K.VRRP_STOPPED, K.VRRP_RESIGNED, K.VRRP_MASTER, K.VRRP_BACKUP}
-    | {K.VRRP_PREEMPTING}
+    | {K.VRRP_PREEMPTING, K.RELOADED}
 )
 
 

@@ -25,6 +25,7 @@ from multicast_harness._internal.diagnostics.diagnosis.patterns import (
     MEMBERSHIP_S,
 )
 from multicast_harness._internal.diagnostics.diagnosis.ranking import cited_facts
+from multicast_harness._internal.diagnostics.diagnosis.removals import NodeLists
 from multicast_harness._internal.diagnostics.diagnosis.review.degradation import degradation_gaps
 from multicast_harness._internal.diagnostics.diagnosis.review.flows import (
     blocked_replies,
@@ -179,6 +180,8 @@ def _resolve(case: FactIndex, gap: Gap) -> Gap:
 
 
 def _resolve_relevance(case: FactIndex, gap: Gap) -> Gap:
+    if gap.node and case.derived(NodeLists).lacks_name(gap.node):
+        return Gap(kind=GapKind.NOT_CHECKED, reason="the nodes that were removed from the cluster")
     if gap.is_uneventful and case.derived(is_undisturbed):
         return Gap(kind=GapKind.NOT_CHECKED, reason="log messages of other programs that report no problem")
     if gap.kind is GapKind.IF_BRIDGED:

@@ -432,6 +432,8 @@ def _keys(sheet: ParseContext) -> None:
             members=members,
             missing=tuple(addresses[number] for number in addresses if number in left),
             count=len(members),
+            member_ids=tuple(number for number in addresses if number not in left),
+            left_ids=tuple((addresses[number], number) for number in addresses if number in left),
         )
 
 

@@ -8,6 +8,7 @@ That is deliberate for internal errors, such as failed allocations, locks and sy
 from __future__ import annotations
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import (
+    NEEDS_RESTART,
     NO_OWN_NODE,
     NO_USABLE_NODE,
     OTHER_CONFIG_VERSION,
@@ -176,11 +177,17 @@ _CONFIGURATION = (
         r"parse error in config: .{0,30}?(?P<name>token|consensus|join|merge|downcheck|hold)",
         detail="invalid {name} timeout",
     ),
+    *rule(K.RELOADED, r"Config reload requested by node"),
+    *rule(
+        K.CONFIG_ERROR,
+        r"[Nn]ew config has different (?:address|knet transport) for link",
+        r"Cannot configure new interface definitions: To reconfigure an interface",
+        detail=NEEDS_RESTART,
+    ),
     *rule(
         K.CONFIG_ERROR,
         r"parser? error|configuration error: |(?:Crypto c|C)onfiguration is not valid",
         r"Unable to reload config file|Cannot configure new interface definitions|Can't read file ",
-        r"[Nn]ew config has different (?:address|knet transport) for link",
         r"failed to parse (?:node|bindnet|mcast) address (?!'(?=[\w.-]*[A-Za-z])[\w.-]+')",
         r"Service engine '\w+' failed to load for reason 'configuration error|Invalid \w+ (?:type|option)",
     ),
@@ -217,7 +224,7 @@ _ROUTINE = routine(
     r"Initializing transmit/receive security|Transmit security set to|totemknet initialized",
     r"kronosnet crypto (?:initialized|reconfigured)|Configuring link \d",
     rf"{shared.INTERFACE_UP.pattern}|(?:adding new|removing) UDPU member|Marking UDPU member",
-    r"Config reload requested by node|CMAN \d\S* .*started|Corosync successfully moved to root cgroup",
+    r"CMAN \d\S* .*started|Corosync successfully moved to root cgroup",
     r"(?:Starting|Stopping|Signaling|Waiting for) (?:Corosync Cluster Engine|corosync services)",
     r"Opened '\S+' on fd|Local nozzle \w+ address is|nozzle script dir is|Removed nozzle device",
     # Warnings that healthy nodes log at every start, depending on their privileges and configuration.

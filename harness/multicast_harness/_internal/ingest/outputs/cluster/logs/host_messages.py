@@ -84,6 +84,8 @@ _PMXCFS = (
         r"|failed to send [A-Z_]+ message)",
         detail="pmxcfs",
     ),
+    # The reload fails if corosync is stopped, or if it rejects the file, in which case it logs the reason.
+    *warning("pmxcfs", r"\[\w+\] crit: corosync-cfgtool "),
     *rule(Handling.UNEXPLAINED, r"\[\w+\] notice: ignore message with wrong protocol"),
     *routine(r"\[\w+\] (?:notice|info|debug): "),
     *rule(Handling.UNEXPLAINED, r""),
@@ -101,6 +103,8 @@ _PVE_HA = (
         r"status change \w+ => lost_agent_lock|node needs? to be fenced",
         detail=PROXMOX_HA,
     ),
+    # The folder of a node does not exist until the node has joined. Without quorum, the error differs.
+    *warning("the HA manager", r"unable to write lrm status file .* - No such file or directory"),
     *rule(K.SERVICE_ERROR, r"node '\S+': state changed from 'online' => 'unknown'", detail=MEMBER_LOST),
     *rule(
         K.SERVICE_ERROR,
@@ -115,9 +119,10 @@ _PVE_HA = (
     *routine(
         r"(?:re)?starting server|received signal |server (?:stopped|received|closing|shutdown)|restart LRM",
         r"watchdog (?:active|closed)|successfully acquired lock |status change \w+ => \w+|voluntary release",
-        r"node '\S+': state changed from '\w+' => '(?:online|maintenance)'|\w+ had no service configured",
+        r"node '\S+': state changed from '\w+' => '(?:online|maintenance|gone)'",
         r"(?:starting|stopping|adding new|removing stale|migrate|relocate|moving) service |service status ",
         r"service '\S+': state changed from '\w+' to '(?!fence|recovery)|got crm command|using scheduler",
+        r"deleting gone node |\w+ had no service configured",
         r"Task '\S+' still active|(?:<\S+> )?(?:starting|end) task UPID:|(?:start|shutdown|stop) (?:VM|CT) ",
     ),
     *warning("the HA manager", r""),
@@ -150,6 +155,8 @@ _QDEVICE = (
     ),
     # The daemon exits with this message at every boot if it is installed but not configured.
     *warning("corosync-qdevice", r"Can't read quorum\.device\.model"),
+    # The daemon exits with this message when a reload removes the quorum device.
+    *warning("corosync-qdevice", r"50:50 split algorithm works only if .* has 0 votes"),
     *rule(
         Handling.UNEXPLAINED,
         r"Can't|Failed|Unable|Unhandled|Incompatible|Server (?:cert|doesn't)|.*Disconnecting|50:50 split",
