@@ -59,7 +59,7 @@ def _announces(event: LogEvent, departure: LogEvent) -> bool:
 
 def _has_no_peers(start: LogEvent, events: Sequence[LogEvent]) -> bool:
     """Return whether the messages of a start of corosync mention only one node."""
-    nodes = set()
+    nodes: set[str] = set()
     for event in events:
         if _is_within(start, event, 0, _START_S):
             if event.kind is K.STOPPING:
