@@ -97,7 +97,7 @@ def _impact(reading: Reading, timeline: Timeline, observed: Symptom) -> str:
 
 
 def _impact_without_symptom(reading: Reading, timeline: Timeline, observed: Symptom) -> str:
-    if any(isinstance(fact, ClusterSeen) and not fact.is_complete for fact in reading.material.facts):
+    if any(isinstance(fact, ClusterSeen) and not fact.is_complete for fact in reading.facts):
         return "The cluster is degraded: a node reports that it lacks quorum or other members."
     if any(view.count == 1 for view in observed.views.values()) and not observed.size:
         return f"The impact is unknown: {observed.describe()}, but the cluster's size is not given."

@@ -20,6 +20,9 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import (
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import MAX_KNET_OVERHEAD
 from multicast_harness._internal.diagnostics.diagnosis.incidents.exits import AFTER_ERROR, mark_error_exits
 from multicast_harness._internal.diagnostics.diagnosis.incidents.merge import MergedLogs, merge_logs
+from multicast_harness._internal.diagnostics.diagnosis.incidents.planned_changes import (
+    without_planned_changes,
+)
 from multicast_harness._internal.diagnostics.diagnosis.incidents.scope import NO_EFFECT, localise
 from multicast_harness._internal.diagnostics.diagnosis.incidents.text import format_duration, name_nodes
 from multicast_harness._internal.diagnostics.diagnosis.incidents.tracker import Tracker
@@ -116,7 +119,7 @@ def _analyse(
     events: Sequence[LogEvent], logs: MergedLogs, interfaces: Mapping[str, frozenset[str]]
 ) -> Timeline:
     """Return the incidents of either the dated or the undated events."""
-    tracker = Tracker(mark_error_exits(events), logs)
+    tracker = Tracker(mark_error_exits(without_planned_changes(events, logs.removed)), logs)
     outages = {outage.begin: tracker.to_outage(outage) for outage in tracker.outages}
     groups = _Grouper(tracker, outages).groups
     host_events = [event for event in tracker.events if event.kind in HOST_EVENTS and not event.planned]

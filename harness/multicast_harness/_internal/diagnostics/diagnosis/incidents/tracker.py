@@ -13,6 +13,7 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds im
     HOST_EVENTS,
     MEMBER_LOST,
     NOISY_BOOT_S,
+    PROXMOX_HA,
     EventKind,
     is_transitional,
 )
@@ -168,8 +169,8 @@ class Tracker:
         )
 
     def is_stopped(self, name: str) -> bool:
-        """Return whether a node was shut down and did not return."""
-        return self._node(name).phase is _Phase.STOPPED
+        """Return whether a node was shut down, did not return and is still in the node list."""
+        return self._node(name).phase is _Phase.STOPPED and name not in self._logs.removed
 
     def _node(self, name: str) -> _Node:
         return self._nodes.get(name) or self._nodes.setdefault(name, _Node())
@@ -461,6 +462,9 @@ class Tracker:
             # Pacemaker can log the departure just before corosync does, and the Proxmox HA manager later.
             is_planned |= self._now - self._last_stop_s <= _TOKEN_LOSS_S
             is_planned |= self._is_imminent(self._departures, _SETTLING_S)
+        elif event.detail == PROXMOX_HA:
+            # The HA manager cannot renew its locks while corosync restarts, and notices that a little later.
+            is_planned |= _follows_stop(node, self._now) and _follows_stop(node, until_s)
         elif event.kind is K.PAUSE:
             is_planned = self._is_away(event.where)
         if event.kind in {K.TOKEN_LOST, K.RECEIVE_FAILED}:
@@ -512,6 +516,10 @@ class Tracker:
             return False
         is_late = self._logs.is_whole(event) and end_s - peer.started_s > _SETTLING_S
         return event.link is None or is_late
+
+
+def _follows_stop(node: _Node, time_s: float) -> bool:
+    return any(0 <= time_s - stop_s <= _CONNECT_S / 2 for stop_s in node.stops)
 
 
 def _complete_membership(event: LogEvent, before: tuple[str, ...] | None) -> LogEvent:
