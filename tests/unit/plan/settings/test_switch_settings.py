@@ -150,6 +150,12 @@ def test_profile_sets_default_mld_snooping(tmp_path: Path, profile: str, snoops:
     assert switch.behaviour[Dialect.MLD].snooping is snoops
 
 
+def test_storm_control_limit_may_exceed_the_highest_sending_rate(tmp_path: Path) -> None:
+    plan = planned(tmp_path, "profile: class-c, storm_control: {n1: 2000000/s}")
+    (limit,) = plan.switches[0].behaviour[Dialect.IGMP].storm_control
+    assert limit == PortLimit(port="p1", rate_per_s=2_000_000)
+
+
 def test_single_storm_control_rate_applies_to_every_port(tmp_path: Path) -> None:
     steps = "{at: 1s, set: {switch: sw1, storm_control: off}}"
     plan = planned(tmp_path, "profile: class-c, storm_control: 9/s", steps=steps, group="ff15::1")

@@ -208,3 +208,21 @@ def test_first_no_shutdown_in_a_file_does_not_shut_the_other_ports_down(tmp_path
 
 def test_unknown_line_does_not_turn_an_ios_file_into_a_junos_file():
     assert read(switch(1, "frobnicate\n")).platform.name == "cisco-ios"
+
+
+@pytest.mark.parametrize(("line", "is_doubtful"), [("frobnicate all", False), ("frobnicate 3", True)])
+def test_unknown_global_line_counts_for_a_new_address_only_if_it_can_name_it(tmp_path, line, is_doubtful):
+    old = bonded_site(tmp_path / "old", first=switch(1, f"{line}\n"))
+    new = shutil.copytree(old, tmp_path / "new")
+    for pattern in ("corosync.conf", "db3/etc/netplan/*"):
+        replace_text(new, pattern, "10.48.10.13", "10.48.10.23")
+
+    report = check_change(old, new, fencing="none", lab=False)
+
+    assert cited(report.unverified) == ({("sw1.cfg", "frobnicate")} if is_doubtful else set())
+
+
+def test_unknown_global_line_counts_for_a_protocol_that_is_new_to_the_switch(tmp_path):
+    report = check_new_device(tmp_path, "10.48.10.12", switch(1, "frobnicate all\n"))
+
+    assert cited(report.unverified) == {("sw1.cfg", "frobnicate")}

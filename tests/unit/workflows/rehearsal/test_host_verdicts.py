@@ -6,6 +6,7 @@ import pytest
 from multicast_harness import rehearse
 from multicast_harness._internal.api import changes
 from multicast_harness._internal.api.changes import check_change
+from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 
@@ -166,3 +167,29 @@ def test_card_with_an_address_loses_services_in_a_stricter_zone():
     report = check(firewalld_site(STORAGE), firewalld_site(STORAGE, zone="drop"))
 
     assert report.exit_code is ExitCode.FAILED
+
+
+def test_renumbering_through_the_hosts_files_needs_no_step_for_corosync_conf():
+    old = site("n{}")
+    new = {name: text.replace("10.1.20.1", "10.1.20.2") for name, text in old.items()}
+    write(old, new)
+
+    steps = ["stop corosync on all", "apply n1 n2 n3", "start corosync on all"]
+    result = rehearse("old", "new", step=steps, lab=False)
+
+    assert result.outcome.main.is_safe
+    assert len(result.open_doubts) == 1  # No lab has run.
+
+
+@pytest.mark.parametrize(("ring", "is_obstacle"), [("10.1.20.1{}", False), ("172.31.0.{}", True)])
+def test_tunnel_prevents_a_replica_only_if_a_need_uses_it(ring, is_obstacle):
+    files = site(ring)
+    for number in NUMBERS:
+        tunnel = "auto vxlan0\niface vxlan0 inet manual\n vxlan-id 10\n"
+        bridge = stanza("vmbr1", "bridge-ports vxlan0", address=f"172.31.0.{number}/16")
+        files[f"n{number}/etc/network/interfaces"] += tunnel + bridge
+    write(files, files)
+
+    result = rehearse("old", step=["restart corosync on n1"], lab=False)
+
+    assert any(finding.code is AssumptionCode.NOT_SIMULATED for finding in result.unapplied) == is_obstacle
