@@ -6,16 +6,12 @@ import io
 import json
 import tarfile
 from pathlib import Path
-from unittest.mock import Mock
 
 import multicast_harness as mcast
 import pytest
 from multicast_harness._internal.api.importing import read_inputs
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.reporting.case import Reproduction
-from multicast_harness._internal.workflows.case.simulation import Simulation, Status, _demote_transient_match
-from multicast_harness._internal.workflows.health.symptom import Symptom, View
 
 NODES = (1, 2, 3)
 QUORUM, LINKS = "corosync-quorumtool -s", "corosync-cfgtool -s"
@@ -170,15 +166,6 @@ def test_a_guessed_switch_is_marked_and_is_not_evidence(tmp_path):
     assert case.report.reproduction.status == "not-reproduced"
     assert not case.simulation.findings
     assert ">guessed switch<" in case.as_html()
-
-
-def test_transient_model_membership_is_not_a_reproduction():
-    alone, pair = View(count=1), View(count=2)
-    forecast = Mock(symptom=Symptom(size=3, views={"n1": alone}))
-    result = Simulation(reproduction=Reproduction(status=Status.REPRODUCED, text=""), forecast=forecast)
-    assert _demote_transient_match(result, Symptom(size=3, views={"n1": alone})) is result
-    demoted = _demote_transient_match(result, Symptom(size=3, views={"n1": pair}))
-    assert demoted.reproduction.status is Status.PARTLY_REPRODUCED
 
 
 def test_a_missing_scenario_changes_the_exit_code(tmp_path):

@@ -10,7 +10,7 @@ from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import Delivery, Direction
 from multicast_harness._internal.workflows.health.measurement import RunHealth
 from multicast_harness._internal.workflows.health.symptom import Symptom, View
-from multicast_harness._internal.workflows.replica.matching import can_explain, working_paths
+from multicast_harness._internal.workflows.replica.matching import can_explain, compare_run, working_paths
 
 from tests.unit.workflows.replica.test_replica_experiments import ADDRESSES, APPLICATION, PATHS
 
@@ -43,27 +43,27 @@ N3_TO_N1 = Direction(0, "n3", "n1")
 
 
 @pytest.mark.parametrize(
-    ("observed", "states", "differences"),
+    ("observed", "states", "differs"),
     [
-        (SPLIT, [SPLIT], 0),
-        (SPLIT, [ALONE], 1),
-        (SPLIT, [SPLIT, ALONE], 0),
-        (LINK_DOWN, [LINK_DOWN], 0),
-        (LINK_DOWN, [replace(WHOLE, links=down())], 1),
-        (LINK_DOWN, [LINK_DOWN, replace(WHOLE, links=down())], 0),
-        (replace(WHOLE, is_stalled=True), [WHOLE], 1),
-        (replace(WHOLE, is_stalled=True), [replace(WHOLE, is_stalled=True)], 0),
-        (replace(WHOLE, lacks_device=True), [WHOLE], 1),
+        (SPLIT, [SPLIT], False),
+        (SPLIT, [ALONE], True),
+        (SPLIT, [SPLIT, ALONE], False),
+        (LINK_DOWN, [LINK_DOWN], False),
+        (LINK_DOWN, [replace(WHOLE, links=down())], True),
+        (LINK_DOWN, [LINK_DOWN, replace(WHOLE, links=down())], False),
+        (replace(WHOLE, is_stalled=True), [WHOLE], True),
+        (replace(WHOLE, is_stalled=True), [replace(WHOLE, is_stalled=True)], False),
+        (replace(WHOLE, lacks_device=True), [WHOLE], True),
         (
             replace(SPLIT, directions={N3_TO_N1: Delivery.ALL}),
             [replace(SPLIT, directions={N3_TO_N1: Delivery.NONE})],
-            1,
+            True,
         ),
-        (replace(SPLIT, stopped=("n3",)), [SPLIT], 1),
+        (replace(SPLIT, stopped=("n3",)), [SPLIT], True),
     ],
 )
-def test_run_must_show_each_part_of_the_evidence_at_some_time(observed, states, differences):
-    assert len(list(run_health(*states).differences(observed))) == differences
+def test_run_must_show_each_part_of_the_evidence_at_some_time(observed, states, differs):
+    assert bool(compare_run(observed, run_health(*states), APPLICATION, None)) is differs
 
 
 @pytest.mark.parametrize(("lost", "matches"), [(("n1", "n2"), True), (("n2", "n3"), False)])

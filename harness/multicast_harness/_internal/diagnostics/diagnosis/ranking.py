@@ -20,7 +20,7 @@ from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
 
 _INCONCLUSIVE = frozenset({"link-down"})
 """The keys of causes that only restate a failure without explaining it, and so are never probable."""
-_DAEMON_EXITS = frozenset({"corosync-stopped", "node-crashed"})
+DAEMON_EXITS = frozenset({"corosync-stopped", "node-crashed"})
 """The keys of causes that may result from any other fault, because corosync can abort on a faulty network."""
 _HARMLESS_TO_DAEMONS = frozenset({"qdevice-no-vote", "corosync-suspended"})
 """The keys of causes that leave the network intact, and so cannot make corosync exit on another node."""
@@ -78,8 +78,8 @@ def _is_distinctive(cause: Cause) -> bool:
 def _may_follow_other_fault(cause: Cause, open_faults: Sequence[Cause]) -> bool:
     """Return whether a cause is an exit or a silence of corosync that a proven fault may have provoked."""
     is_silence = cause.key == "corosync-suspended" and _best_weight(cause) < Weight.PROVES
-    return (cause.key in _DAEMON_EXITS or is_silence) and any(
-        other.key not in _DAEMON_EXITS
+    return (cause.key in DAEMON_EXITS or is_silence) and any(
+        other.key not in DAEMON_EXITS
         and other.key not in _HARMLESS_TO_DAEMONS
         and other.kind.level is Level.CAUSE
         and is_strong(other)
@@ -177,7 +177,7 @@ def _may_produce(cause: Cause, effect: Cause, case: FactIndex) -> bool:
 
 def _is_known_origin(cause: Cause, effect: Cause) -> bool:
     is_shown, other_is_shown = (_best_weight(entry) >= Weight.PROVES for entry in (cause, effect))
-    if {cause.key, effect.key} == _DAEMON_EXITS and any(map(_cites_oom_kill, (cause, effect))):
+    if {cause.key, effect.key} == DAEMON_EXITS and any(map(_cites_oom_kill, (cause, effect))):
         return _cites_oom_kill(cause)
     if cause.kind.level is effect.kind.level is Level.SYMPTOM and is_shown != other_is_shown:
         # Of two symptoms that can produce each other, the one that was measured directly is the origin.

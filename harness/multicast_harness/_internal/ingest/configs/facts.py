@@ -251,7 +251,8 @@ def _fragment_facts(found: Configuration) -> Iterator[Fact]:
 
 
 def _vlans(device: Device) -> list[int]:
-    return sorted({*device.vlans, *device.snooping.vlans, *device.querier.vlans})
+    routed = {svi.vlan for svi in device.routed.values() if svi.vlan and svi.is_igmp_querier}
+    return sorted({*device.vlans, *device.snooping.vlans, *device.querier.vlans, *routed})
 
 
 def _snooping(device: Device, vlan: int | None, at: Place) -> Snooping:
@@ -267,6 +268,7 @@ def _snooping(device: Device, vlan: int | None, at: Place) -> Snooping:
         on=snooping.state.is_on,
         vlan="" if vlan is None else str(vlan),
         querier=bool(routers) or querier.state.is_on,
+        is_router=bool(routers),
         query_interval_s=_seconds(*intervals, querier.settings.get("interval")),
         membership_s=_seconds(snooping.settings.get("membership_interval")),
         address=str(IPv4Interface(addresses[0])) if addresses else "",

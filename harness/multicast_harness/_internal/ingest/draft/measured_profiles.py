@@ -10,6 +10,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
+from itertools import islice
 from pathlib import Path
 from typing import Any
 
@@ -19,9 +20,10 @@ from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.model import Draft
 from multicast_harness._internal.ingest.draft.progress import named_switches
 from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
+from multicast_harness._internal.net.protocols.snooping_config import FloodUntil
 from multicast_harness._internal.scenario import profiles
 from multicast_harness._internal.scenario.profiles import Profile
-from multicast_harness._internal.scenario.profiles.alternatives import format_value
+from multicast_harness._internal.scenario.profiles.alternatives import alternatives, format_value
 from multicast_harness._internal.site.devices import Device
 
 _STATES = {
@@ -31,6 +33,8 @@ _STATES = {
 }
 """The settings that users enable for a measurement, possibly on another switch or only temporarily."""
 _PARAMETER = "profile"
+_MAX_ALTERNATIVES = 12
+_FLOODING = frozenset({"snooping", "unregistered", "flood_until"})
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -40,6 +44,48 @@ class MeasuredSwitch:
     path: Path
     profile: Profile
     configured: frozenset[str]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SelectedDefault:
+    """An alternative to an unverified default of a built-in profile, as a key and value of a scenario.
+
+    ``text`` names the profile, the setting and both values.
+    """
+
+    profile: str
+    key: str
+    value: str | int | bool | tuple[str, ...]
+    text: str
+
+
+def list_alternatives(unknowns: Iterable[tuple[str, str]]) -> Iterator[SelectedDefault]:
+    """Yield the likeliest alternatives for some profiles and settings, starting with those about flooding.
+
+    The caller must skip an alternative that a scenario rejects.
+    """
+    return islice(_all_alternatives(unknowns), _MAX_ALTERNATIVES)
+
+
+def _all_alternatives(unknowns: Iterable[tuple[str, str]]) -> Iterator[SelectedDefault]:
+    for name, setting in sorted(set(unknowns), key=lambda unknown: (unknown[1] not in _FLOODING, unknown)):
+        if name not in profiles.names():
+            continue  # The user has supplied this profile.
+        profile = profiles.load(name)
+        for value in alternatives(profile, setting):
+            shown, assumed = format_value(value), format_value(profile.value_of(setting))
+            text = f'{profile.title} has "{setting}: {shown}" instead of the unverified default "{assumed}"'
+            if setting != "flood_until":
+                yield SelectedDefault(profile=name, key=setting, value=_scenario_value(value), text=text)
+            elif value is FloodUntil.NEVER:  # In a scenario, an explicit "unregistered" has this effect.
+                unregistered = format_value(profile.unregistered)
+                yield SelectedDefault(profile=name, key="unregistered", value=unregistered, text=text)
+
+
+def _scenario_value(value: object) -> str | int | bool | tuple[str, ...]:
+    if isinstance(value, tuple):
+        return tuple(map(format_value, value))
+    return value if isinstance(value, int) else format_value(value)
 
 
 def assign_profiles(options: Iterable[str], switches: Iterable[Configuration]) -> dict[str, MeasuredSwitch]:
@@ -187,6 +233,24 @@ def _restore_defaults(name: str, entries: list[dict[str, Any]], own: MeasuredSwi
                 f"to have the default of {shipped.name} ({format_value(default)}) "
                 "where its configuration sets none",
             )
+
+
+def with_selected_default(
+    switches: Mapping[str, Mapping[str, Any]], selected: SelectedDefault | None
+) -> dict[str, Any]:
+    """Return the ``switches`` section of a scenario, with another default wherever no line sets a value."""
+    entries: dict[str, Any] = dict(switches)
+    for name, original in switches.items():
+        if selected is None or original.get("profile") != selected.profile:
+            continue
+        entry = entries[name] = dict(original)
+        places = [entry]
+        if entry.get("vlans"):
+            entry["vlans"] = {number: dict(vlan) for number, vlan in entry["vlans"].items()}
+            places = list(entry["vlans"].values())
+        for place in places if selected.key not in original else ():
+            _set_if_absent(place, selected.key, selected.value)
+    return entries
 
 
 def _set_if_absent(entry: dict[str, Any], setting: str, value: object) -> bool:

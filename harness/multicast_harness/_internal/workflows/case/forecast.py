@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, replace
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.verdicts.availability import Availability, clipped
 from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
-from multicast_harness._internal.analysis.verdicts.phrases import listed
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.diagnostics.diagnosis.traffic import Traffic
 from multicast_harness._internal.ingest.draft.model import DraftNode
@@ -21,7 +20,14 @@ from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.scenario.loader import BASE, LoadedVariant, load
 from multicast_harness._internal.scenario.source import Data
 from multicast_harness._internal.site.cluster import Transport
-from multicast_harness._internal.workflows.health.measurement import links_by_node, ring_views
+from multicast_harness._internal.workflows.health.comparison import Aspect, HealthPattern, Property
+from multicast_harness._internal.workflows.health.losses import Losses
+from multicast_harness._internal.workflows.health.measurement import (
+    RunHealth,
+    links_by_node,
+    measure_health,
+    run_differences,
+)
 from multicast_harness._internal.workflows.health.symptom import Symptom, View
 from multicast_harness._internal.workflows.trial import Edit, TimedBatch, duration, edited
 from multicast_harness._internal.workflows.valid_draft import ValidDraft
@@ -44,37 +50,50 @@ _STALL_S = 5.0
 class Forecast:
     """The model's prediction for a variant that expects a healthy network.
 
-    ``seen`` lists each node's views of membership and quorum after the cluster had time to form. ``symptom``
-    contains each node's worst view, and is stalled if the ring stalled at some time with all its members.
-    ``failure`` is the first expectation that failed.
+    ``health`` covers the time after the cluster could form. ``symptom`` contains each node's worst view, and
+    is stalled if the ring stalled at some time with all its members. ``failure`` is the first expectation
+    that failed. ``losses`` describes the paths of a multicast cluster, if they have been traced.
     """
 
     variant: LoadedVariant
     plan: Plan
     symptom: Symptom
-    seen: Mapping[str, frozenset[View]]
+    health: RunHealth = field(default_factory=RunHealth)
+    losses: Losses | None = None
     failure: Verdict | None
     assumptions: tuple[Assumption, ...]
 
     def describe(self) -> str:
         """Describe the predicted state, without a final full stop."""
+        if self.failure is not None and self.losses is not None and self.losses.only_multicast:
+            return f"{self.losses.describe()}, so the ring fails"
         if self.failure is None or self.symptom.is_faulty:
             return self.symptom.describe() or "multicast reaches every host"
         return re.sub(r"^\S+ at [\d.]+ s: ", "", self.failure.got)
 
-    def differences(self, observed: Symptom) -> Iterator[str]:
-        """Yield the differences between an observed symptom and this prediction."""
-        views = observed.views.items()
-        if nodes := [node for node, view in views if not any(map(view.fits, self.seen.get(node, ())))]:
-            yield f"the membership or quorum of {listed(nodes)}"
-        links = self.symptom.links
-        if nodes := [node for node, down in observed.links.items() if down != links.get(node, down)]:
-            yield f"the link states of {listed(nodes)}"
-        if observed.is_only_stalled and not self.symptom.is_stalled:
-            yield "the stall of the complete ring"
-        probes = self.symptom.probes if not all(observed.probes.values()) else observed.probes
-        if paths := [path for path, arrived in observed.probes.items() if probes.get(path) is not arrived]:
-            yield f"the multicast that reaches {listed(receiver for _, receiver in paths)}"
+    def differences(self, observed: Symptom) -> list[Property]:
+        """Return the stable properties in which this prediction differs from an observed symptom."""
+        cluster = cluster_of(self.plan)
+        links = [] if cluster is None else [link.number for link in cluster.knet.links]
+        shown = HealthPattern()
+        if cluster is not None:
+            has_ring_fault = observed.has_cluster_fault or observed.is_stalled
+            shown = self.health.pattern(links, self.losses if has_ring_fault else None)
+        # The model has no daemon that stops, so a stopped daemon counts only through the memberships.
+        holds = {key: value for key, value in shown.holds.items() if key.aspect is not Aspect.DAEMON}
+        holds |= {Property(Aspect.MULTICAST, pair): arrived for pair, arrived in self.symptom.probes.items()}
+
+        nodes = {*self.health.views, *(sender for sender, _ in self.symptom.probes)}
+        uses_multicast = bool(self.symptom.probes) or cluster is None or cluster.transport.needs_multicast
+        differences = run_differences(
+            observed, replace(shown, holds=holds), sorted(nodes), links, uses_multicast=uses_multicast
+        )
+        # The symptom of a host that the model lacks is not reproduced.
+        differences += [Property(Aspect.MEMBERSHIP, (node,)) for node in observed.views if node not in nodes]
+        for pair, has_arrived in observed.probes.items() if self.symptom.probes else ():
+            if not has_arrived and pair not in self.symptom.probes:
+                differences.append(Property(Aspect.MULTICAST, pair))
+        return differences
 
 
 def load_draft(valid: ValidDraft, *, replays: bool = False) -> LoadedVariant:
@@ -151,33 +170,38 @@ def until(variant: LoadedVariant, plan: Plan, end_s: float) -> LoadedVariant:
     return edited(variant, edits)
 
 
-def forecast(variant: LoadedVariant, batch: TimedBatch, traffic: Traffic) -> Forecast:
+def forecast(
+    variant: LoadedVariant, batch: TimedBatch, traffic: Traffic, losses: Losses | None = None
+) -> Forecast:
     """Predict a variant created by ``until``. The result uses the same node names as the diagnosis."""
     plan = build(variant)
     prediction = batch.predict(plan)
     verdicts = prediction.outcome.verdicts
-    names = {host.name: node_name(traffic, host.name, str(host.address)) for host in plan.hosts}
-    symptom, seen = Symptom(), {}
+    names = node_names(plan, traffic)
+    symptom, health = Symptom(), RunHealth()
     if (cluster := cluster_of(plan)) is not None:
         history = History(prediction.records, plan)
-        availability, period_s = Availability(history, cluster), (SETTLED_S, plan.duration_s)
-        seen = {
-            names[node]: frozenset(ring_views(availability, node, period_s, names)) for node in cluster.hosts
-        }
-        worst = {node: min(views, key=_health) for node, views in seen.items() if views}
-        links, is_stalled = (
-            links_by_node(history, cluster, plan.duration_s - 1, names),
-            _has_stalled(availability),
+        health = measure_health(history, cluster, (SETTLED_S, plan.duration_s), names)
+        symptom = Symptom(
+            size=len(cluster.hosts),
+            views={node: min(views, key=_health) for node, views in health.views.items()},
+            links=links_by_node(history, cluster, plan.duration_s - 1, names),
+            is_stalled=_has_stalled(Availability(history, cluster)),
         )
-        symptom = Symptom(size=len(seen), views=worst, links=links, is_stalled=is_stalled)
     return Forecast(
         variant=variant,
         plan=plan,
         symptom=replace(symptom, probes=_probes(verdicts[0], names) if plan.streams else {}),
-        seen=seen,
+        health=health,
+        losses=losses,
         failure=next((verdict for verdict in verdicts if verdict.status is Status.FAILED), None),
         assumptions=prediction.outcome.assumptions,
     )
+
+
+def node_names(plan: Plan, traffic: Traffic) -> dict[str, str]:
+    """Return the name that the diagnosis uses for each planned host."""
+    return {host.name: node_name(traffic, host.name, str(host.address)) for host in plan.hosts}
 
 
 def node_name(traffic: Traffic, name: str, address: str) -> str:

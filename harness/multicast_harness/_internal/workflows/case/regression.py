@@ -5,11 +5,14 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 
+from multicast_harness._internal.diagnostics.diagnosis.ranking import DAEMON_EXITS
 from multicast_harness._internal.errors import ExitCode, HarnessError
 from multicast_harness._internal.output import Kind
 from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.reporting.case import CaseReport, ReproductionStatus
+from multicast_harness._internal.reporting.case import CaseReport
+from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.source import Data
+from multicast_harness._internal.workflows.case.filtered_network import FILTERED_TEXT, UNICAST_TEXT
 from multicast_harness._internal.workflows.case.forecast import (
     PROBE,
     SETTLED_S,
@@ -46,15 +49,20 @@ class NoScenarioError(HarnessError):
 def regression_text(simulation: Simulation, report: CaseReport) -> str:
     """Return a scenario that passes only if the fault produces its symptom and the fix removes the symptom.
 
-    Raises NoScenarioError unless the model has reproduced the fault and verified the fix.
+    Raises NoScenarioError unless the model has shown the symptom and verified the fix.
     """
-    failing, repair, reproduction = simulation.forecast, simulation.repair, simulation.reproduction
-    if failing is None or reproduction.status is not ReproductionStatus.REPRODUCED:
-        raise NoScenarioError(f"the model does not reproduce a fault. {reproduction.text}")
+    if (filtered := simulation.filtered) is not None:
+        title = f"{FILTERED_TEXT} (a hypothesis that matches the evidence)"
+        return _scenario_text(title, filtered.failing, filtered.fixed, f"{UNICAST_TEXT}.", is_stall=False)
+    failing, repair = simulation.forecast, simulation.repair
+    if failing is None or not simulation.shows_symptom:
+        raise NoScenarioError(f"the model does not reproduce the symptom. {simulation.reproduction.text}")
+    # A daemon may have exited while its ring broke up.
+    causes = [cause for cause in report.causes if cause.key not in DAEMON_EXITS] or list(report.causes)
     is_repaired = (
         repair is not None
         and repair.fix.is_verified
-        and any(repair.removes(cause.key) for cause in report.causes[:1])
+        and any(repair.removes(cause.key) for cause in causes[:1])
     )
     is_verified = report.fix is not None and (report.fix.is_verified or is_repaired)
     if repair is None or repair.variant is None or report.fix is None or not is_verified:
@@ -62,16 +70,21 @@ def regression_text(simulation: Simulation, report: CaseReport) -> str:
             "no fix for the diagnosed cause was verified in the model; use mcast import to write the faulty "
             "network alone"
         )
-    base, fixed_s = scenario_sections(failing.variant), build(repair.variant).duration_s
-    expected = _symptom(failing, is_stall=simulation.is_stall)
-    fault: Data = {"role": FAULT, "about": f"{failing.describe()}.", "expect": [expected]}
     about = " ".join((f"{repair.fix.text}.", *(f"Not covered: {other}." for other in report.fix.remaining)))
+    return _scenario_text(causes[0].title, failing, repair.variant, about, is_stall=simulation.is_stall)
+
+
+def _scenario_text(title: str, failing: Forecast, fixed: LoadedVariant, about: str, *, is_stall: bool) -> str:
+    """Return the scenario for a failing network and its fixed variant, which ``about`` describes."""
+    base, fixed_s = scenario_sections(failing.variant), build(fixed).duration_s
+    expected = _symptom(failing, is_stall=is_stall)
+    fault: Data = {"role": FAULT, "about": f"{failing.describe()}.", "expect": [expected]}
     fix: dict[str, Data] = {"role": FIX, "about": about, "duration": duration(fixed_s)}
-    fix |= variant_changes(base, scenario_sections(repair.variant))
+    fix |= variant_changes(base, scenario_sections(fixed))
     fix["expect"] = healthy_expectations(failing.plan, fixed_s - 1)
     for speed in _LAB_SPEEDS:
         header: dict[str, Data] = {
-            "scenario": f"Regression test: {report.causes[0].title}",
+            "scenario": f"Regression test: {title}",
             "source": "mcast diagnose; the symptom was observed",
         }
         header |= {"speed": speed, "duration": duration(failing.plan.duration_s)}
@@ -94,13 +107,15 @@ def _candidates(failing: Forecast, *, is_stall: bool) -> Iterator[Data]:
     cluster, symptom = cluster_of(failing.plan), failing.symptom
     if cluster is not None:
         check: dict[str, Data] = {"cluster": cluster.name, "at": duration(failing.plan.duration_s - 1)}
-        names = dict(zip(failing.seen, cluster.hosts, strict=True))
+        names = dict(zip(failing.health.views, cluster.hosts, strict=False))
         stalled: Data = check | {"since": duration(SETTLED_S), "longest_pause": {"at_least": _MIN_PAUSE}}
-        if is_stall:
+        # The memberships of a ring that breaks up differ from run to run, whereas its stall is certain.
+        losses = failing.losses
+        if is_stall or (losses is not None and losses.only_multicast and (losses.onset_s or 0) > SETTLED_S):
             yield stalled
         if symptom.is_split:
             if not cluster.transport.needs_multicast and all(
-                len(seen) == 1 for seen in failing.seen.values()
+                len(seen) == 1 for seen in failing.health.views.values()
             ):
                 rings = {names[node]: _members(view.members, names) for node, view in symptom.views.items()}
                 yield check | {"ring": rings}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -12,13 +13,17 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode, 
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause, FaultSite, Level
 from multicast_harness._internal.diagnostics.diagnosis.causes import MODELLED_CAUSES
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.snooping import Snooping
+from multicast_harness._internal.diagnostics.diagnosis.ranking import DAEMON_EXITS
 from multicast_harness._internal.diagnostics.diagnosis.risks import EXPIRY_CAUSES
+from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.delivery_findings import (
+    find_cluster_loss_at_expiry,
+)
 from multicast_harness._internal.diagnostics.diagnosis.topics.simulation import (
-    QUERIER_CAUSES,
     UNCLASSIFIED,
     ModelFinding,
 )
 from multicast_harness._internal.errors import HarnessError
+from multicast_harness._internal.ingest.draft.measured_profiles import SelectedDefault
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.reporting.case import Reproduction, ReproductionStatus
@@ -31,9 +36,16 @@ from multicast_harness._internal.workflows.case.attribution import (
     is_on_other_switch,
     node_port_title,
 )
+from multicast_harness._internal.workflows.case.filtered_network import (
+    FILTERED_KEY,
+    FILTERED_TEXT,
+    FilteredNetwork,
+    try_filtered_network,
+)
 from multicast_harness._internal.workflows.case.forecast import (
     EXPIRED_S,
     LONG_S,
+    SETTLED_S,
     SHORT_S,
     Forecast,
     depends_on_snooping,
@@ -42,8 +54,15 @@ from multicast_harness._internal.workflows.case.forecast import (
     until,
     with_probe,
 )
+from multicast_harness._internal.workflows.case.loss_trace import (
+    LossTrace,
+    select_default,
+    trace_losses,
+    with_directions,
+)
 from multicast_harness._internal.workflows.case.reading import Reading
 from multicast_harness._internal.workflows.case.repair import Repair, find_repair
+from multicast_harness._internal.workflows.health.comparison import ONSET, Aspect, describe_differences
 from multicast_harness._internal.workflows.health.symptom import Symptom
 from multicast_harness._internal.workflows.trial import TimedBatch, TimeLimitError
 from multicast_harness._internal.workflows.valid_draft import ValidDraft
@@ -52,10 +71,8 @@ MODEL = "model"
 """The location label for assumptions about the simulation itself."""
 
 Status = ReproductionStatus
-_SELECTIVE_CAUSES = frozenset(
-    key for key in MODELLED_CAUSES if key.startswith(("host-firewall-", "port-filters-"))
-).union(QUERIER_CAUSES)
-"""The causes that drop only some of a node's traffic, so that the memberships depend on the timing."""
+_BREAK_UP_S = 90.0
+"""The simulated time after a loss of multicast, which leaves a margin for the random timers of a lab."""
 ONLY_FIREWALLS = "firewalls"
 """The ``cause`` parameter of a doubt if the network works in the model apart from the hosts' firewalls."""
 _NOT_COVERED = "The model does not cover this kind of fault ({}), so it can neither confirm nor refute it."
@@ -65,7 +82,8 @@ _NOT_COVERED = "The model does not cover this kind of fault ({}), so it can neit
 class Simulation:
     """The result of the model stage. ``findings`` and ``doubts`` are input for a second diagnosis.
 
-    ``is_stall`` is True if the observed symptom is a stall of the complete ring.
+    ``is_stall`` is True if the observed symptom is a stall of the complete ring. ``filtered`` is set if the
+    configuration works, but matches the evidence when the network drops all multicast.
     """
 
     reproduction: Reproduction
@@ -76,6 +94,25 @@ class Simulation:
     doubts: tuple[Assumption, ...] = ()
     assumptions: tuple[Assumption, ...] = ()
     is_stall: bool = False
+    is_only_late: bool = False
+    """Whether the prediction differs from the evidence only in that its loss begins later."""
+    filtered: FilteredNetwork | None = None
+
+    @property
+    def shows_symptom(self) -> bool:
+        """Whether the configuration causes the observed symptom in the model, possibly at another time."""
+        return self.reproduction.status is Status.REPRODUCED or self.is_only_late
+
+    def explains(self, reading: Reading) -> bool:
+        """Return whether the model reproduces the symptom, and its fix removes every probable cause.
+
+        A daemon that has exited is no further cause, because corosync can abort on a faulty network.
+        """
+        repair = self.repair
+        if self.reproduction.status is not Status.REPRODUCED or repair is None or not repair.fix.is_verified:
+            return False
+        causes = [*reading.faults[:1], *reading.assessment.faults]
+        return all(repair.removes(cause.key) or cause.key in DAEMON_EXITS for cause in causes)
 
 
 def not_attempted(reason: str, observed: Symptom) -> Simulation:
@@ -88,19 +125,22 @@ def not_attempted(reason: str, observed: Symptom) -> Simulation:
 
 def simulate(valid: ValidDraft, reading: Reading, observed: Symptom, batch: TimedBatch) -> Simulation:
     """Predict the imported network, and search for a fix if it fails. Raises HarnessError."""
-    variant = load_draft(valid)
-    needs_probe = not valid.draft.cluster or not all(observed.probes.values())
-    result = _simulate(with_probe(variant) if needs_probe else variant, reading, observed, batch)
-    result = _with_host_interfaces(result, {node.name: node.renamed_interfaces for node in valid.draft.nodes})
     # A past incident is replayed with its timing instead (see the package ``incident``).
     is_present = observed.has_cluster_fault and not observed.is_past
-    is_open = is_present and result.reproduction.status is not Status.REPRODUCED
-    if is_open and result.forecast is not None and any(nic.is_down for nic in valid.draft.interfaces):
+    has_down_interface = is_present and any(nic.is_down for nic in valid.draft.interfaces)
+    if has_down_interface and any(e.code is AssumptionCode.HOST_INTERFACE for e in valid.draft.assumptions):
+        # The interface that lacks the cluster's address is a guess, so a fault at its port proves nothing.
+        result = not_attempted("a node lacks its cluster address, so its interface is unknown", observed)
+        result = replace(result, plan=build(load_draft(valid)))
+    else:
+        result = _simulate(valid, reading, observed, batch)
+        result = _with_host_interfaces(result, {n.name: n.renamed_interfaces for n in valid.draft.nodes})
+    if has_down_interface and result.reproduction.status is not Status.REPRODUCED:
         with suppress(TimeLimitError):
             return replace(
                 result, reproduction=_with_interfaces_down(valid, result, reading, observed, batch)
             )
-    return _demote_transient_match(result, observed)
+    return result
 
 
 def _with_host_interfaces(result: Simulation, renamed: Mapping[str, Mapping[str, str]]) -> Simulation:
@@ -123,34 +163,21 @@ def _with_host_interfaces(result: Simulation, renamed: Mapping[str, Mapping[str,
     )
 
 
-def _demote_transient_match(result: Simulation, observed: Symptom) -> Simulation:
-    """Call a reproduction partial if the observed memberships are not those that the model reports.
-
-    A stall is exempt, because a stalled ring usually breaks up later.
-    """
-    if result.forecast is None or result.is_stall or result.reproduction.status is not Status.REPRODUCED:
-        return result
-    worst = result.forecast.symptom.views
-    if all(view.fits(worst.get(node, view)) for node, view in observed.views.items()):
-        return result
-    text = "Each observed membership occurs in the model for a time, but the cluster breaks up further there."
-    partial = replace(result.reproduction, status=Status.PARTLY_REPRODUCED, text=text)
-    return replace(result, reproduction=partial)
-
-
 def _with_interfaces_down(
     valid: ValidDraft, configured: Simulation, reading: Reading, observed: Symptom, batch: TimedBatch
 ) -> Reproduction:
     """Check whether the interfaces that were observed to be down account for the whole symptom."""
     variant = load_draft(valid, replays=True)
-    predicted = _predict(variant, build(variant), reading, observed, batch)
-    differences = " and in ".join(predicted.differences(observed))
+    plan = build(variant)
+    trace = trace_losses(variant, plan, batch, reading.assessment.traffic)
+    predicted = _predict(variant, plan, trace, reading, observed, batch)
+    differences = _describe_differences(predicted, observed)
     outcome = (
         f"differs in {differences}, so there may be a further fault"
         if differences
         else "is the observed symptom, so no further fault is needed to explain it"
     )
-    lead = "The configuration works in the model, which cannot explain why an interface is unusable."
+    lead = "The model cannot explain why an interface is unusable."
     status = Status.NOT_ATTEMPTED
     if configured.forecast is not None and configured.forecast.failure is not None:
         lead = "The configuration alone causes a different failure in the model. An interface was unusable."
@@ -166,10 +193,32 @@ def _with_interfaces_down(
     )
 
 
-def _simulate(variant: LoadedVariant, reading: Reading, observed: Symptom, batch: TimedBatch) -> Simulation:
+def _describe_differences(predicted: Forecast, observed: Symptom) -> str:
+    return " and in ".join(describe_differences(predicted.differences(observed)))
+
+
+def _load(valid: ValidDraft, observed: Symptom) -> LoadedVariant:
+    """Load a draft, with a stream that represents omping if the probes are the only symptom."""
+    variant = load_draft(valid)
+    is_only_probed = not observed.has_cluster_fault and not all(observed.probes.values())
+    return with_probe(variant) if is_only_probed or not valid.draft.cluster else variant
+
+
+def _simulate(valid: ValidDraft, reading: Reading, observed: Symptom, batch: TimedBatch) -> Simulation:
+    """Predict a draft, with the vendor default that the evidence selects, and explain its failure."""
+    variant, traffic = _load(valid, observed), reading.assessment.traffic
     plan = build(variant)
+    trace = selection = None
     try:
-        predicted = _predict(variant, plan, reading, observed, batch)
+        if observed.is_faulty or observed.is_stalled:
+            trace = trace_losses(variant, plan, batch, traffic)
+        if trace is not None and _may_need_other_default(trace, reading, observed):
+            selection = select_default(valid, trace, observed, batch, traffic)
+        if selection is not None:
+            variant = _load(selection[0], observed)
+            plan = build(variant)
+            trace = trace_losses(variant, plan, batch, traffic)
+        predicted = _predict(variant, plan, trace, reading, observed, batch)
     except TimeLimitError:
         reason = f"the prediction needs more than {batch.within_s:g} s; allow more time with --within"
         limit = AssumptionCode.NOT_SIMULATED.assumption(file=MODEL, reason=reason)
@@ -181,9 +230,77 @@ def _simulate(variant: LoadedVariant, reading: Reading, observed: Symptom, batch
         forecast=predicted,
         assumptions=tuple(_relocated(predicted.assumptions, plan)),
         is_stall=observed.is_only_stalled,
+        is_only_late=predicted.failure is not None and predicted.differences(observed) == [ONSET],
     )
+    if selection is not None:
+        result = _with_selection(result, selection[1])
+    if trace is not None and predicted.failure is None and _may_be_filtered(valid, reading, observed):
+        with suppress(TimeLimitError):
+            filtered = try_filtered_network(load_draft(valid), observed, batch, traffic)
+            return result if filtered is None else _with_filtered_network(result, filtered, reading)
+    return _explain(result, predicted, reading, observed, batch)
+
+
+def _is_open_multicast_fault(reading: Reading, observed: Symptom) -> bool:
+    """Return whether a fault lasts, and no probable cause lies outside the multicast of the network."""
+    for cause in _probable_causes(reading, observed):
+        if not cause.kind.multicast_only or any(site.host for site in cause.sites):
+            return False
+    return not observed.is_past or observed.loses_multicast
+
+
+def _may_need_other_default(trace: LossTrace, reading: Reading, observed: Symptom) -> bool:
+    """Return whether a vendor default may be the reason why the model's losses differ from the evidence.
+
+    If the model loses traffic on other paths, only probes justify a guess that adds further losses.
+    """
+    if trace.explains(observed) or trace.losses.unicast or not _is_open_multicast_fault(reading, observed):
+        return False
+    is_only_late = trace.explains(replace(observed, onset_s=None))
+    return is_only_late or not trace.losses.multicast or not all(observed.probes.values())
+
+
+def _with_selection(result: Simulation, selected: SelectedDefault) -> Simulation:
+    """State which vendor default the evidence has selected."""
+    reason = f"the symptom appears only if {selected.text}, so the model uses that value"
+    assumption = AssumptionCode.PROFILE_VALUE.assumption(file=MODEL, reason=reason, selected=selected.key)
+    text = f"{result.reproduction.text} The evidence selects a vendor default: {selected.text}."
+    reproduction = replace(result.reproduction, text=text)
+    return replace(result, reproduction=reproduction, assumptions=(assumption, *result.assumptions))
+
+
+def _may_be_filtered(valid: ValidDraft, reading: Reading, observed: Symptom) -> bool:
+    """Return whether the switches are unknown, or the rules already suspect that they drop all multicast."""
+    bridges = tuple(f"{node.name}-" for node in valid.draft.nodes)
+    is_known = any(each.is_read and not each.name.startswith(bridges) for each in valid.draft.switches)
+    is_suspected = any(cause.key == FILTERED_KEY for cause in reading.assessment.faults)
+    has_ring_fault = observed.has_cluster_fault or observed.is_stalled
+    return has_ring_fault and (is_suspected or not is_known) and _is_open_multicast_fault(reading, observed)
+
+
+def _with_filtered_network(result: Simulation, filtered: FilteredNetwork, reading: Reading) -> Simulation:
+    """Report a match that needs an injected fault. It suggests a cause, but cannot confirm it."""
+    reproduction = replace(
+        result.reproduction,
+        status=Status.PARTLY_REPRODUCED,
+        text="The configuration works in the model, which shows the symptom if the network drops multicast.",
+        predicted=filtered.failing.describe(),
+        replayed=(FILTERED_TEXT,),
+    )
+    text = "the hosts work in the model, and show the observed symptom if the network drops all multicast"
+    findings = [ModelFinding(cause=FILTERED_KEY, text=text, is_confirmed=False)]
+    if find_cluster_loss_at_expiry(reading.facts):
+        findings = []  # The time of the loss points to snooping on the unknown switch.
+    return replace(result, reproduction=reproduction, filtered=filtered, findings=tuple(findings))
+
+
+def _explain(
+    result: Simulation, predicted: Forecast, reading: Reading, observed: Symptom, batch: TimedBatch
+) -> Simulation:
+    """Search for the fix of a predicted failure, and add the findings or the doubts that follow from it."""
     is_explained = (
-        _unmodelled_cause(reading) is not None and result.reproduction.status is not Status.REPRODUCED
+        _unmodelled_cause(reading, observed) is not None
+        and result.reproduction.status is not Status.REPRODUCED
     )
     if predicted.failure is None or is_explained:
         return result
@@ -202,7 +319,7 @@ def _simulate(variant: LoadedVariant, reading: Reading, observed: Symptom, batch
         partial = replace(result.reproduction, status=Status.PARTLY_REPRODUCED, text=text)
         result = replace(result, reproduction=partial)
     is_observed = observed.is_faulty or observed.is_stalled or bool(reading.faults)
-    findings = tuple(_findings(result, predicted, reading, is_observed=is_observed))
+    findings = tuple(_findings(result, predicted, reading, observed, is_observed=is_observed))
     if not (findings or is_observed):
         reason = f"with the guesses listed here, the model predicts a failure: {predicted.describe()}"
         return replace(
@@ -216,34 +333,33 @@ def _partial_match(result: Simulation, predicted: Forecast, reading: Reading, ob
 
     Return an empty string for any other prediction.
     """
-    best = next(iter(reading.assessment.faults), None)
-    if best is None or not result.repair or not result.repair.removes(best.key):
+    suspects = reading.faults if result.is_only_late else reading.assessment.faults[:1]
+    if result.repair is None or not any(result.repair.removes(cause.key) for cause in suspects):
         return ""
     lead = "The model also fails, and works once this cause is removed"
     if not observed.is_faulty:
         return f"{lead}. The real cluster is disturbed, but had lost no member when its state was recorded."
-    views = {node: replace(view, is_quorate=None) for node, view in observed.views.items()}
+    differences = predicted.differences(observed)
+    aspects = {key.aspect for key in differences}
     has_device = bool(reading.assessment.traffic.qnetd_host) and not observed.lacks_server
-    if has_device and not any(predicted.differences(replace(observed, views=views))):
+    if has_device and aspects == {Aspect.QUORUM}:
         return (
             f"{lead}. The memberships and links match, but quorum differs: the vote of the quorum device can "
             "depend on the order of events, and the model has the fault from the start."
         )
-    is_totem = reading.assessment.traffic.transport in {"udp", "udpu"}
-    if is_totem and best.key in _SELECTIVE_CAUSES and _cut_off(predicted.symptom) & _cut_off(observed):
+    if result.is_only_late:
         return (
-            f"{lead}. The result differs in {' and in '.join(predicted.differences(observed))}. When only "
-            "some traffic is dropped, the memberships depend on when the fault began and when each node was "
-            "examined; the model has the fault from the start."
+            f"{lead}. It loses the same multicast, but later than the real cluster did. Either the settings "
+            "changed after corosync had started, or a switch drops more than the model assumes."
         )
+    if predicted.losses is not None and aspects == {Aspect.PEERS}:
+        separated = predicted.losses.peer_properties(predicted.health.views)
+        if predicted.losses.only_multicast and not any(separated.get(key) for key in differences):
+            return (
+                f"{lead}. The cluster breaks up further in the model, and no log or probe shows whether the "
+                "real one was still breaking up."
+            )
     return ""
-
-
-def _cut_off(symptom: Symptom) -> set[str]:
-    """Return the nodes that are alone, or that are missing from a membership of several other nodes."""
-    views = symptom.views
-    groups = [view.members for view in views.values() if view.members and len(view.members) > 1]
-    return {node for node in views if views[node].count == 1 or any(node not in group for group in groups)}
 
 
 def _is_path_guess(entry: Assumption) -> bool:
@@ -252,21 +368,29 @@ def _is_path_guess(entry: Assumption) -> bool:
 
 
 def _predict(
-    variant: LoadedVariant, plan: Plan, reading: Reading, observed: Symptom, batch: TimedBatch
+    variant: LoadedVariant,
+    plan: Plan,
+    trace: LossTrace | None,
+    reading: Reading,
+    observed: Symptom,
+    batch: TimedBatch,
 ) -> Forecast:
     """Simulate increasing durations until the model fails, continuing to the observed failure if time allows.
 
     A cluster that keeps forming new rings is slow to simulate, and time must be left to search for a fix.
     """
-    durations_s = (SHORT_S, EXPIRED_S, LONG_S) if depends_on_snooping(plan) else (SHORT_S,)
+    losses = None if trace is None else trace.losses
+    durations_s = [SHORT_S, EXPIRED_S, LONG_S] if depends_on_snooping(plan) else [SHORT_S]
+    if losses is not None and losses.onset_s is not None and losses.onset_s > SETTLED_S:
+        durations_s = [math.ceil((losses.onset_s + _BREAK_UP_S) / 10) * 10.0]
     for end_s in durations_s:
         left_s = batch.left_s
-        predicted = forecast(until(variant, plan, end_s), batch, reading.assessment.traffic)
+        predicted = forecast(until(variant, plan, end_s), batch, reading.assessment.traffic, losses)
         is_affordable = (left_s - batch.left_s) * LONG_S / end_s < batch.left_s / 2
-        differs = observed.is_faulty and any(predicted.differences(observed))
+        differs = observed.is_faulty and bool(predicted.differences(observed))
         if predicted.failure is not None and not (differs and is_affordable):
             break
-    return predicted
+    return with_directions(predicted, observed, batch, reading.assessment.traffic)
 
 
 def _is_contradicted(reading: Reading, observed: Symptom) -> bool:
@@ -295,7 +419,11 @@ def _compare(predicted: Forecast, reading: Reading, observed: Symptom) -> Reprod
         if observed.is_faulty or observed.is_stalled
         else _compare_without_symptom(predicted, reading, observed)
     )
-    if status is Status.NOT_ATTEMPTED and predicted.failure is not None and _unmodelled_cause(reading):
+    if (
+        status is Status.NOT_ATTEMPTED
+        and predicted.failure is not None
+        and _unmodelled_cause(reading, observed)
+    ):
         text += " It predicts a separate failure, which the observations do not confirm."
     return Reproduction(
         status=status,
@@ -307,13 +435,13 @@ def _compare(predicted: Forecast, reading: Reading, observed: Symptom) -> Reprod
 
 
 def _compare_symptom(predicted: Forecast, reading: Reading, observed: Symptom) -> tuple[Status, str]:
-    differences = " and in ".join(predicted.differences(observed))
+    differences = _describe_differences(predicted, observed)
     if predicted.failure is not None and not differences:
         return (
             Status.REPRODUCED,
             "The model reproduces the symptom from the configuration, with no fault injected.",
         )
-    if (outside := _unmodelled_cause(reading)) is not None:
+    if (outside := _unmodelled_cause(reading, observed)) is not None:
         return Status.NOT_ATTEMPTED, _NOT_COVERED.format(outside.key)
     if predicted.failure is not None:
         return Status.NOT_REPRODUCED, f"The model also fails, but its result differs in {differences}."
@@ -326,7 +454,7 @@ def _compare_symptom(predicted: Forecast, reading: Reading, observed: Symptom) -
 
 
 def _compare_without_symptom(predicted: Forecast, reading: Reading, observed: Symptom) -> tuple[Status, str]:
-    if (outside := _unmodelled_cause(reading)) is not None:
+    if (outside := _unmodelled_cause(reading, observed)) is not None:
         return Status.NOT_ATTEMPTED, _NOT_COVERED.format(outside.key)
     if observed.is_disturbed and predicted.failure is not None:
         return Status.NOT_REPRODUCED, (
@@ -347,11 +475,16 @@ def _compare_without_symptom(predicted: Forecast, reading: Reading, observed: Sy
     )
 
 
-def _unmodelled_cause(reading: Reading) -> Cause | None:
+def _probable_causes(reading: Reading, observed: Symptom) -> list[Cause]:
+    """Return the probable specific faults, except for daemons that exited while their ring broke up."""
+    causes = [cause for cause in reading.assessment.faults if cause.kind.level is Level.CAUSE]
+    return [cause for cause in causes if not (observed.loses_multicast and cause.key in DAEMON_EXITS)]
+
+
+def _unmodelled_cause(reading: Reading, observed: Symptom) -> Cause | None:
     """Return the probable cause if it is a specific fault that an imported scenario cannot contain."""
-    best = next(iter(reading.assessment.faults), None)
-    is_outside = best is not None and best.kind.level is Level.CAUSE and best.key not in MODELLED_CAUSES
-    return best if is_outside else None
+    best = next(iter(_probable_causes(reading, observed)), None)
+    return best if best is not None and best.key not in MODELLED_CAUSES else None
 
 
 def _explanation(predicted: Forecast) -> str:
@@ -378,7 +511,7 @@ def _with_repair(result: Simulation, predicted: Forecast, reading: Reading, batc
 
 
 def _findings(
-    result: Simulation, predicted: Forecast, reading: Reading, *, is_observed: bool
+    result: Simulation, predicted: Forecast, reading: Reading, observed: Symptom, *, is_observed: bool
 ) -> Iterator[ModelFinding]:
     """Yield one finding for each change in the fix, or for the model's explanation if there is no fix.
 
@@ -393,7 +526,7 @@ def _findings(
     elif explanation:
         text += f". {explanation}"
     known = [cause.key for cause in reading.faults]
-    has_rival = any(cause.kind.level is Level.CAUSE for cause in reading.assessment.faults)
+    has_rival = bool(_probable_causes(reading, observed))
     trace = None if predicted.failure is None else predicted.failure.explanation
     for keys, sites in repair.causes if repair else explained_causes(trace, predicted.plan):
         nearby = [cause.key for cause in reading.faults if not is_on_other_switch(cause.sites, sites)]

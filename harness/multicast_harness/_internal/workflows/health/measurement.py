@@ -1,13 +1,13 @@
-"""Measure the health of a cluster in a run, and compare it with the health that the evidence shows."""
+"""Measure the health of a cluster in a run, and reduce it to the properties that are stable."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
+from itertools import product
 
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.verdicts.availability import Availability
-from multicast_harness._internal.analysis.verdicts.phrases import listed
 from multicast_harness._internal.analysis.verdicts.redundancy import (
     DownLink,
     down_links,
@@ -16,6 +16,17 @@ from multicast_harness._internal.analysis.verdicts.redundancy import (
 )
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import Delivery
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.workflows.health.comparison import (
+    DEVICE,
+    PROGRESS,
+    RING,
+    Aspect,
+    HealthPattern,
+    Property,
+    pattern_of,
+    view_properties,
+)
+from multicast_harness._internal.workflows.health.losses import Losses
 from multicast_harness._internal.workflows.health.symptom import Symptom, View
 
 _STALL_S = 1.0
@@ -49,31 +60,48 @@ class RunHealth:
         has_links = not any(down for states in self.links.values() for down in states)
         return is_whole and has_links and not (symptom.is_stalled or symptom.stopped or symptom.lacks_device)
 
-    def differences(self, observed: Symptom) -> Iterator[str]:
-        """Yield the parts of an observed symptom that the run does not show."""
-        own = self.symptom
-        views = observed.views.items()
-        if nodes := [node for node, view in views if not any(map(view.fits, self.views.get(node, ())))]:
-            yield f"the membership or quorum of {listed(nodes)}"
-        if nodes := [node for node, down in observed.links.items() if not self._has_links(node, down)]:
-            yield f"the link states of {listed(nodes)}"
-        senders = []
-        for direction, delivery in observed.directions.items():
-            if {delivery, own.directions.get(direction, delivery)} == {Delivery.ALL, Delivery.NONE}:
-                senders.append(direction.sender)
-        if senders:
-            yield f"the packets that {listed(list(dict.fromkeys(senders)))} can send"
-        if observed.is_only_stalled and not own.is_stalled:
-            yield "the progress of messages"
-        if observed.lacks_device and not own.lacks_device:
-            yield "the vote of the quorum device"
-        if set(observed.stopped) != set(own.stopped):
-            yield "the nodes on which corosync runs"
+    def pattern(self, links: Collection[int], losses: Losses | None = None) -> HealthPattern:
+        """Return the properties that had one value throughout the period.
 
-    def _has_links(self, node: str, down: frozenset[DownLink]) -> bool:
-        """Return whether each link of a node had its observed state at some time."""
-        states = self.links.get(node)
-        return not states or frozenset.intersection(*states) <= down <= frozenset.union(*states)
+        ``links`` holds the numbers of the configured links. ``losses`` is the result of probes between the
+        nodes of a multicast cluster, and replaces the momentary memberships of a ring that breaks up.
+        """
+        symptom = self.symptom
+        nodes = [*self.views, *symptom.stopped]
+        is_breaking_up = losses is not None and bool(losses.only_multicast)
+        values: dict[Property, set[bool]] = {}
+        for key, value in (*self._link_states(links), *(() if is_breaking_up else self._memberships(nodes))):
+            values.setdefault(key, set()).add(value)
+        holds = {key: seen.pop() for key, seen in values.items() if len(seen) == 1}
+
+        if self.is_healthy:
+            holds[RING] = True
+        holds[PROGRESS] = not (symptom.is_stalled or is_breaking_up)
+        if symptom.lacks_device or not symptom.is_split:
+            holds[DEVICE] = not symptom.lacks_device
+        if losses is None:
+            return HealthPattern(holds=holds)
+        holds |= losses.path_properties(nodes)
+        # Small probes do not show why a ring stalls that loses only large packets, or only some packets.
+        if is_breaking_up or not symptom.is_stalled:
+            holds |= losses.reception_properties(nodes)
+        if is_breaking_up:
+            holds |= losses.peer_properties(nodes)
+        return HealthPattern(holds=holds, onset_s=losses.onset_s)
+
+    def _memberships(self, nodes: Collection[str]) -> Iterator[tuple[Property, bool]]:
+        for node in nodes:
+            yield Property(Aspect.DAEMON, (node,)), node in self.views
+            for view in self.views.get(node, ()):
+                yield from view_properties(node, view, nodes)
+
+    def _link_states(self, links: Collection[int]) -> Iterator[tuple[Property, bool]]:
+        for node, states in self.links.items():
+            for state, number, peer in product(states, links, self.views.keys() - {node}):
+                is_up = DownLink(link=number, node=node, peer=peer) not in state
+                yield Property.of_pair(Aspect.LINK, (node, peer), number), is_up
+        for (number, sender, receiver), delivery in self.symptom.directions.items():
+            yield Property(Aspect.DIRECTION, (sender, receiver), number), delivery is Delivery.ALL
 
 
 def measure_health(
@@ -136,3 +164,22 @@ def ring_views(
             count=len(members),
             is_quorate=log.is_quorate(cluster, node, at_s),
         )
+
+
+def run_differences(
+    observed: Symptom,
+    shown: HealthPattern,
+    nodes: Collection[str],
+    links: Collection[int],
+    *,
+    uses_multicast: bool,
+) -> list[Property]:
+    """Return the properties in which the pattern of a run differs from an observed symptom.
+
+    A run has no counters, so partial loss is not compared. Its quorum device is compared only if the
+    evidence lacks the vote although all nodes are members.
+    """
+    directions = {key: seen for key, seen in observed.directions.items() if seen is not Delivery.SOME}
+    comparable = replace(observed, directions=directions, has_server={})
+    pattern = pattern_of(comparable, {node: node for node in nodes}, links, uses_multicast=uses_multicast)
+    return pattern.differences(shown)

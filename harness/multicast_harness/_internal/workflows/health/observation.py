@@ -12,6 +12,7 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds im
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import QuorumDevice
 from multicast_harness._internal.diagnostics.diagnosis.facts import ClusterLink, ClusterSeen
 from multicast_harness._internal.diagnostics.diagnosis.incidents.current_state import (
+    collection_time,
     ends_with_shutdown,
     is_stalled_now,
     is_whole_now,
@@ -27,21 +28,29 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directi
     link_directions,
 )
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.quality_findings import damaged_frames
+from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.delivery_findings import (
+    uptime_at_loss_s,
+)
 from multicast_harness._internal.workflows.health.symptom import Symptom, View
 
 _SAME_MEMBERSHIP_S = 3.0
+_MIN_RETRANSMITS = 20
+"""The number of retransmit requests that a failing unicast path does not cause before the token is lost."""
+_RELAPSE_S = 300.0
+"""The time after a loss of multicast in which a complete membership does not prove a recovery."""
 
 
 def observe(index: FactIndex) -> Symptom:
     """Return the observed symptom from the status commands, or else from the logs and probes."""
     symptom = _observe_cluster(index)
     if symptom.has_cluster_fault:
-        return symptom
+        return _with_multicast_evidence(symptom, index)
     earlier = _status_views(index, [seen for seen in index.all(ClusterSeen) if not seen.is_complete])
     views = _worst_views(index.timeline) or earlier
     past = replace(symptom, views=views, links={}, directions={}, is_past=True)
     if past.has_cluster_fault and not symptom.stopped:
-        return past
+        return _with_multicast_evidence(past, index)
+    symptom = _with_multicast_evidence(symptom, index)
     return replace(symptom, probes=dict(_probes(index)), is_disturbed=index.has_symptoms)
 
 
@@ -50,12 +59,40 @@ def observe_present(index: FactIndex) -> Symptom:
     symptom = _observe_cluster(index)
     if not symptom.is_split and not latest_status(index.facts):
         symptom = replace(symptom, views={})  # A log may end before a fault begins.
+    return replace(_with_multicast_evidence(symptom, index), probes=dict(_probes(index)))
+
+
+def _with_multicast_evidence(symptom: Symptom, index: FactIndex) -> Symptom:
+    """Add the probes and the log messages that tell a loss of multicast from a loss of unicast."""
+    if index.traffic.uses_multicast is False:
+        return symptom
     name_of = index.traffic.name_of
     with_unicast = set()
     for pair in index.pairs:
         if pair.node and pair.has_outage and pair.unicast is not None and pair.unicast.loss < NEGLIGIBLE_LOSS:
             with_unicast.add((name_of(pair.peer), name_of(pair.node)))
-    return replace(symptom, probes=dict(_probes(index)), unicast_probes=frozenset(with_unicast))
+    # If a probe loses unicast too, a firewall may block only the probe's own port.
+    probes = {pair: arrived for pair, arrived in _probes(index) if arrived or pair in with_unicast}
+
+    timeline = index.timeline
+    incidents = [incident for incident in timeline.current if incident.ongoing] or timeline.current[-1:]
+    events = [event for incident in incidents for event in incident.events]
+    kinds = {event.kind for event in events}
+    retransmits = sum(event.count for event in events if event.kind is EventKind.RETRANSMIT)
+    has_missed = EventKind.RECEIVE_FAILED in kinds or retransmits >= _MIN_RETRANSMITS
+    last_s = max((event.last_s or event.time_s or 0 for event in events), default=0)
+    is_recent = (collection_time(timeline, index.facts) or math.inf) - last_s <= _RELAPSE_S
+    # Several nodes can form a new ring only if their multicast works.
+    has_new_ring = any(1 < (view.count or 0) < symptom.size for view in symptom.agreed_views.values())
+    is_quiet = not (has_missed or retransmits or symptom.is_stalled)
+    return replace(
+        symptom,
+        probes=probes,
+        unicast_probes=frozenset(with_unicast),
+        loses_multicast=has_missed and (symptom.is_split or symptom.is_stalled or is_recent),
+        loses_token=EventKind.TOKEN_LOST in kinds and is_quiet and has_new_ring,
+        onset_s=uptime_at_loss_s(index),
+    )
 
 
 def _observe_cluster(index: FactIndex) -> Symptom:

@@ -77,6 +77,12 @@ class Symptom:
     """The last logged ring of each node whose status still shows all nodes, although that ring is smaller."""
     unicast_probes: frozenset[tuple[str, str]] = frozenset()
     """The senders and receivers between which a probe lost multicast, but received its unicast replies."""
+    loses_multicast: bool = False
+    """Whether a multicast ring has recently kept missing messages while its unicast token arrived."""
+    loses_token: bool = False
+    """Whether a multicast ring lost its unicast token without missing any message, and split for good."""
+    onset_s: float | None = None
+    """The longest time for which a daemon had run when the loss of multicast began."""
 
     @property
     def is_split(self) -> bool:
@@ -139,7 +145,9 @@ class Symptom:
     def describe(self) -> str:
         """Describe the state in one or more clauses, without a final full stop."""
         stopped = [f"corosync is not running on {listed(self.stopped)}"] if self.stopped else []
-        clauses = [*self._memberships(), *stopped, *self._links(), *self._probes()]
+        clauses = [*self._memberships(), *stopped, *self._links()]
+        if not self.has_cluster_fault:
+            clauses += self._probes()
         clauses = clauses or (["all links are up"] if self.links else [])
         return "; ".join([*clauses, *self._directions(), *self._disturbances()])
 

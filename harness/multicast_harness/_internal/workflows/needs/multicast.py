@@ -128,6 +128,11 @@ class MulticastDelivery:
             return None
         return _deciding_default(result.trial)
 
+    def used_defaults(self, connection: Connection) -> tuple[Assumption, ...]:
+        """Return the unverified vendor defaults on which the multicast of a connection's subnet depends."""
+        result = self._result(connection)
+        return () if result is None or result.unfiltered.error else _used_defaults(result.trial)
+
     def _previous_query_interval_s(self, connection: Connection) -> float | None:
         """Return the query interval in the previous state, or None unless the connection worked there."""
         if self._state.previous is None:
@@ -269,11 +274,16 @@ def _simulate(trial: _Trial) -> _Delivery:
 
 
 @lru_cache(maxsize=8)
-def _deciding_default(trial: _Trial) -> Assumption | None:
-    """Try the alternatives of each default that a simulation uses, until one of them ends all losses."""
+def _used_defaults(trial: _Trial) -> tuple[Assumption, ...]:
     prediction = predict(_plan(trial))
     history = History(prediction.records, prediction.outcome.plan)
-    for assumption in vendor_defaults(Selector(history).defaults_of_run()):
+    return vendor_defaults(Selector(history).defaults_of_run())
+
+
+@lru_cache(maxsize=8)
+def _deciding_default(trial: _Trial) -> Assumption | None:
+    """Try the alternatives of each default that a simulation uses, until one of them ends all losses."""
+    for assumption in _used_defaults(trial):
         name, setting = unknown_of(assumption)
         if name not in profiles.names():
             continue  # The user has supplied this profile.

@@ -114,7 +114,9 @@ def _lab_pattern(start: Assessment, measured: Symptom) -> HealthPattern:
 
 
 def _is_ignored(key: Property, state: SiteState) -> bool:
-    """Return whether a property belongs to a need that the user has excluded."""
+    """Return whether a property belongs to a need that the user has excluded, or depends on history."""
+    if key.aspect in {Aspect.QUORUM, Aspect.DAEMON}:
+        return True  # A start has no past, so only its memberships must agree.
     need = QUORUM_DEVICE if key.aspect is Aspect.DEVICE else f"link{key.link}"
     return need in state.setting.ignored
 

@@ -8,7 +8,7 @@ from functools import cached_property, lru_cache
 from ipaddress import ip_address
 from typing import Generic, TypeVar
 
-from multicast_harness._internal.ingest.draft.measured_profiles import MeasuredSwitch
+from multicast_harness._internal.ingest.draft.measured_profiles import MeasuredSwitch, SelectedDefault
 from multicast_harness._internal.ingest.draft.nodes import node_name
 from multicast_harness._internal.ingest.draft.site_network.builder import SiteLayout
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host, Uplink
@@ -86,6 +86,8 @@ class RolloutSetting:
     ignored: frozenset[str] = frozenset()
     measured: Mapping[str, MeasuredSwitch] = field(default_factory=dict)
     """The profiles that replace the built-in profiles of some switches."""
+    selected_default: SelectedDefault | None = None
+    """The alternative to an unverified vendor default without which OLD contradicts its evidence."""
     simulates_snooping: bool = True
     """Whether the needs include the effects of snooping. The change check omits them in its orders."""
 

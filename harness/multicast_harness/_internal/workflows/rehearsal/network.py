@@ -13,7 +13,10 @@ from itertools import islice
 from typing import Any
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.draft.measured_profiles import with_measured_entries
+from multicast_harness._internal.ingest.draft.measured_profiles import (
+    with_measured_entries,
+    with_selected_default,
+)
 from multicast_harness._internal.ingest.draft.site_network.builder import (
     SiteNetwork,
     build_network,
@@ -140,6 +143,7 @@ class RehearsalNetwork:
         cables = {card: layout.cables[card] for card in cards_on_switches}
         network = build_network(replace(layout, cables=cables, vlans=self.vlans))
         switches, assumptions = with_measured_entries(network.switches, state.setting.measured)
+        switches = with_selected_default(switches, state.setting.selected_default)
         return replace(network, switches=switches, assumptions=[*network.assumptions, *assumptions])
 
 

@@ -13,13 +13,19 @@ from multicast_harness._internal.engine.netns.hosts.commands import has_corosync
 from multicast_harness._internal.engine.netns.workloads.paths import Path
 from multicast_harness._internal.errors import RuleRejectedError
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.workflows.health.comparison import MULTICAST_ASPECTS, describe_differences
 from multicast_harness._internal.workflows.health.measurement import RunHealth, measure_health
 from multicast_harness._internal.workflows.health.symptom import Symptom
 from multicast_harness._internal.workflows.replica.budget import Budget
 from multicast_harness._internal.workflows.replica.cluster_scenario import FAULT, FIX, ClusterScenario, Onset
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostChange
 from multicast_harness._internal.workflows.replica.linux_states import can_revert
-from multicast_harness._internal.workflows.replica.matching import can_explain, cut_off_nodes
+from multicast_harness._internal.workflows.replica.matching import (
+    can_explain,
+    compare_run,
+    cut_off_nodes,
+    losses_on,
+)
 from multicast_harness._internal.workflows.replica.scenario_runs import ScenarioRuns
 from multicast_harness._internal.workflows.replica.site_replica import SiteReplica
 
@@ -222,13 +228,18 @@ class ClusterRuns:
         observed = self.observed
         if observed is None:
             return (), True
-        differences = tuple(health.differences(observed))
+        application, injection = self.replica.application, onset.injection
+        losses = losses_on(self.lost) if injection is None else injection.losses(application.daemon_hosts)
+        properties = compare_run(observed, health, application, losses)
+        differences = tuple(describe_differences(properties))
         if not _shows_fault(observed):
             if not differences:  # The replica's fault is a difference in itself.
                 differences = ("that the cluster still works",)
             # An idle ring does not notice the loss of multicast, but the replica is under load.
             loses_multicast = any(path.destination.is_multicast for path in self.lost)
             return differences, loses_multicast
+        if any(key.aspect in MULTICAST_ASPECTS for key in properties):
+            return differences, False
         is_compatible = self._can_timing_explain(observed, health.symptom, onset) or not differences
         return differences, is_compatible
 

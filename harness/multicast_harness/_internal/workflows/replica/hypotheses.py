@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
-from itertools import chain
+from itertools import chain, permutations
 from typing import Any
 
 from multicast_harness._internal.analysis.verdicts.phrases import listed
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import Delivery, Direction
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.linux_commands import command
+from multicast_harness._internal.workflows.health.comparison import HealthPattern, pattern_of
+from multicast_harness._internal.workflows.health.losses import Losses
 from multicast_harness._internal.workflows.health.symptom import Symptom
 from multicast_harness._internal.workflows.replica.application import QUORUM_DEVICE_LINK, addresses_on_link
 from multicast_harness._internal.workflows.replica.linux_states import Section, format_commands
@@ -35,6 +37,11 @@ class HypothesisKind(StrEnum):
     RATE_LIMIT = "rate-limit"
     FOREIGN_DEVICE = "foreign-device"
     PAUSED_NODE = "paused-node"
+
+
+_IRREGULAR = frozenset(
+    {HypothesisKind.RANDOM_LOSS, HypothesisKind.FOREIGN_DEVICE, HypothesisKind.PAUSED_NODE}
+)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -64,6 +71,26 @@ class Hypothesis:
         if direction.receiver in self.hosts:
             return inbound
         return Delivery.ALL
+
+    def losses(self, nodes: Collection[str]) -> Losses | None:
+        """Return the paths on which small probes are lost, or None if that depends on chance or timing."""
+        if self.kind in _IRREGULAR:
+            return None
+        pairs = frozenset(permutations(set(nodes), 2))
+        if self.kind is HypothesisKind.MULTICAST_LOSS:
+            return Losses(multicast=frozenset(pair for pair in pairs if not set(pair).isdisjoint(self.hosts)))
+        link = self.links[0]
+        lost = frozenset(pair for pair in pairs if self.delivery_in(Direction(link, *pair)) is Delivery.NONE)
+        return Losses(multicast=lost, unicast=lost)
+
+    def is_refuted(self, observed: Symptom, nodes: Collection[str]) -> bool:
+        """Return whether the probes between the nodes of a multicast cluster contradict this fault."""
+        losses = self.losses(nodes)
+        if losses is None:  # Such a fault affects unicast too.
+            return any(not set(pair).isdisjoint(self.hosts) for pair in observed.unicast_probes)
+        probed = Symptom(probes=observed.probes, unicast_probes=observed.unicast_probes)
+        pattern = pattern_of(probed, {node: node for node in nodes}, (), uses_multicast=True)
+        return bool(pattern.differences(HealthPattern(holds=losses.path_properties(nodes))))
 
     def fits(self, observed: Symptom) -> bool:
         """Return whether the counters and logs that a run does not reproduce allow this fault."""
@@ -109,6 +136,9 @@ def list_hypotheses(
     for hosts in _suspect_nodes(replica, observed, hinted):
         possible = _ReplicaFaults(replica, hosts, links).hypotheses(duration_s)
         fitting += [hypothesis for hypothesis in possible if hypothesis.fits(observed)]
+    if replica.application.uses_multicast:
+        nodes = replica.application.daemon_hosts
+        fitting = [hypothesis for hypothesis in fitting if not hypothesis.is_refuted(observed, nodes)]
     preferred = list(suspected)
     if observed.receive_errors:
         preferred.append(HypothesisKind.RANDOM_LOSS)
@@ -135,7 +165,9 @@ def _suspect_nodes(replica: SiteReplica, observed: Symptom, hinted: Sequence[str
     nodes = [name for name in replica.application.daemon_hosts if name not in observed.stopped]
     # A pair counts once for all of its failed links, and once more if it is in different memberships.
     pairs_with_failed_link = {pair for _, pair in _failed_links(observed)}
-    failed_pairs = [*pairs_with_failed_link, *_separated(observed, nodes)]
+    # A probe locates a loss of multicast, whereas the memberships of such a ring depend on the instant.
+    probed_pairs = {frozenset(pair) for pair in observed.unicast_probes}
+    failed_pairs = [*pairs_with_failed_link, *(probed_pairs or _separated(observed, nodes))]
     most_affected = _nodes_in_most_pairs(nodes, failed_pairs)
 
     paused = [name for name in nodes if name in observed.paused]

@@ -1,4 +1,4 @@
-"""Decide whether timing can explain the differences between a replica's cluster and the observed one."""
+"""Compare a replica's cluster with the observed one, and decide whether timing explains the differences."""
 
 from __future__ import annotations
 
@@ -10,8 +10,11 @@ from itertools import combinations, permutations
 from multicast_harness._internal.analysis.verdicts.redundancy import DownLink
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import Delivery, Direction
 from multicast_harness._internal.engine.netns.workloads.paths import Path
+from multicast_harness._internal.workflows.health.comparison import Property
+from multicast_harness._internal.workflows.health.losses import Losses
+from multicast_harness._internal.workflows.health.measurement import RunHealth, run_differences
 from multicast_harness._internal.workflows.health.symptom import Symptom, View
-from multicast_harness._internal.workflows.replica.application import Application
+from multicast_harness._internal.workflows.replica.application import QUORUM_DEVICE_LINK, Application
 
 _Pairs = set[frozenset[str]]
 
@@ -43,7 +46,35 @@ def in_replica(observed: Symptom, application: Application) -> Symptom:
         paused=tuple(_host_name(node, application) for node in observed.paused),
         restarted=_daemon_hosts_among(observed.restarted, application),
         newer_rings={},
+        probes={_host_pair(pair, application): state for pair, state in observed.probes.items()},
+        unicast_probes=frozenset(_host_pair(pair, application) for pair in observed.unicast_probes),
     )
+
+
+def compare_run(
+    observed: Symptom, health: RunHealth, application: Application, losses: Losses | None
+) -> list[Property]:
+    """Return the properties in which a run differs from the evidence. ``losses`` describes its fault."""
+    links = {path.link for path in application.paths if path.link != QUORUM_DEVICE_LINK}
+    uses_multicast = application.uses_multicast
+    shown = health.pattern(links, losses if uses_multicast and len(links) == 1 else None)
+    nodes = list(dict.fromkeys(application.daemon_hosts))
+    return run_differences(observed, shown, nodes, links, uses_multicast=uses_multicast)
+
+
+def losses_on(paths: Iterable[Path]) -> Losses:
+    """Return the losses of a replica whose probes fail on some paths."""
+    multicast: set[tuple[str, str]] = set()
+    unicast: set[tuple[str, str]] = set()
+    for path in paths:
+        if path.link != QUORUM_DEVICE_LINK and path.sender != path.receiver:
+            (multicast if path.destination.is_multicast else unicast).add((path.sender, path.receiver))
+    return Losses(multicast=frozenset(multicast), unicast=frozenset(unicast))
+
+
+def _host_pair(pair: tuple[str, str], application: Application) -> tuple[str, str]:
+    sender, receiver = pair
+    return _host_name(sender, application), _host_name(receiver, application)
 
 
 def _host_name(node: str, application: Application) -> str:

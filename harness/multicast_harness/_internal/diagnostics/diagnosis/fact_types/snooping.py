@@ -127,6 +127,8 @@ class Snooping(DescribedFact):
     address: str = ""
     floods: bool | None = None
     """Whether the switch reports that it currently floods all multicast in the VLAN."""
+    is_router: bool = False
+    """Whether a routed interface sends the queries, which it does even if snooping is disabled."""
 
     def describe(self) -> str:
         """List the known settings."""

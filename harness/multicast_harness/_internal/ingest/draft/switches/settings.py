@@ -58,6 +58,10 @@ def vlan_settings(
         found = {"snooping": False} | found
     if _restates_default(device, found.get("unregistered")):
         del found["unregistered"]
+    svi = svi_of(device, vlan)
+    if svi is not None and svi.is_igmp_querier and device.snooping.in_vlan(vlan).state.is_on is False:
+        # A router queries without snooping, but the querier of a scenario's switch runs only with snooping.
+        found |= {"snooping": True, "unregistered": "flood"}
     version = device.snooping.in_vlan(vlan).settings.get("version")
     if version is not None and device.platform in _READ_BY_VERSION:
         found["newest_version"] = version

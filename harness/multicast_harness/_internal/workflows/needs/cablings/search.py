@@ -10,6 +10,8 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
 
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.ingest.draft.measured_profiles import SelectedDefault
 from multicast_harness._internal.ingest.draft.site_network.wiring import (
     STAND_IN,
     Cable,
@@ -23,6 +25,7 @@ from multicast_harness._internal.site.port_index import member_vlans
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.cablings.open_links import End, FreePort, OpenLink, OpenLinks
 from multicast_harness._internal.workflows.needs.cablings.port_history import PortHistory
+from multicast_harness._internal.workflows.needs.cablings.snooping import default_selected_by_evidence
 from multicast_harness._internal.workflows.needs.flows import NamedFlow
 from multicast_harness._internal.workflows.needs.start_comparison import (
     agrees_with_evidence,
@@ -84,9 +87,10 @@ class Cablings:
         flows: Sequence[NamedFlow] = (),
         ignored: Sequence[str] = (),
     ) -> None:
-        self._resolve: Callable[[_Assumed], Versions] = partial(
+        self._resolve_versions: Callable[[_Assumed], Versions] = partial(
             resolve_versions, sites, fencing, flows, ignored
         )
+        self._selected_default: SelectedDefault | None = None
         self.old_site = sites[0]
         self.versions = self._resolve({})
         self.missing_switches = _stated_missing_switches(self.old_site, self.versions)
@@ -102,6 +106,21 @@ class Cablings:
         self._vlans: dict[Subnet | None, int | None] = {}
         if self.open.links:
             self._choose()
+        self._selected_default = default_selected_by_evidence(self.old, self.old_site)
+        if self._selected_default is not None:
+            self.versions = self._resolve(self._assumed)
+
+    def _resolve(self, assumed: _Assumed) -> Versions:
+        """Return the versions with some assumed cables, and the vendor default that the evidence selects."""
+        versions, selected = self._resolve_versions(assumed), self._selected_default
+        if selected is None:
+            return versions
+        setting = replace(versions.states[0].setting, selected_default=selected)
+        reason = f"the observed fault appears only if {selected.text}, so that value is used"
+        file = self.old_site.arguments[0] if self.old_site.arguments else ""
+        assumption = AssumptionCode.PROFILE_VALUE.assumption(file=file, reason=reason, selected=selected.key)
+        states = tuple(replace(state, setting=setting) for state in versions.states)
+        return replace(versions, states=states, assumptions=(assumption, *versions.assumptions))
 
     @property
     def old(self) -> SiteState:

@@ -1,17 +1,24 @@
-"""Find the guess about snooping that keeps the multicast of OLD from working in the model."""
+"""Find the guess about snooping that keeps the multicast of OLD in the model from behaving as it should."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import NamedTuple
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.engine.runner.sensitivity import unknown_of
+from multicast_harness._internal.ingest.draft.measured_profiles import SelectedDefault, list_alternatives
 from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
 from multicast_harness._internal.ingest.draft.vlan_selection import configured_vlans
+from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.workflows.needs.catalogue import corosync_needs
-from multicast_harness._internal.workflows.needs.delivery import Health
+from multicast_harness._internal.workflows.needs.delivery import Connection, Health
 from multicast_harness._internal.workflows.needs.multicast import MulticastDelivery
+from multicast_harness._internal.workflows.needs.start_comparison import (
+    agrees_with_evidence,
+    observed_pattern,
+)
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.needs.unknown_queriers import describe_unknown_querier
 
@@ -32,9 +39,7 @@ def question_about_snooping(states: Sequence[SiteState]) -> SnoopingQuestion | N
     ``states`` begins with OLD. Return None if no such guess explains the loss of its multicast.
     """
     old = states[0]
-    connections = []
-    for need in corosync_needs(old):
-        connections += [connection for connection in need.connections if connection.group is not None]
+    connections = _multicast_connections(old)
     delivery = MulticastDelivery(old)
     lost = [connection for connection in connections if delivery.outcome(connection).health is Health.BROKEN]
     if not lost:
@@ -61,6 +66,28 @@ def question_about_snooping(states: Sequence[SiteState]) -> SnoopingQuestion | N
         f"measure the switch with mcast calibrate, and add --profile{_COLLECT}",
         AssumptionCode.PROFILE_VALUE,
     )
+
+
+def default_selected_by_evidence(old: SiteState, site: Site) -> SelectedDefault | None:
+    """Return the alternative to a vendor default with which OLD has the fault that its evidence shows.
+
+    Return None if OLD needs no alternative, or if none of them agrees with the evidence.
+    """
+    connections = _multicast_connections(old)
+    if not connections or all(observed_pattern(old, site).holds.values()) or agrees_with_evidence(old, site):
+        return None
+    defaults = MulticastDelivery(old).used_defaults(connections[0])
+    for selected in list_alternatives(map(unknown_of, defaults)):
+        if agrees_with_evidence(replace(old, setting=replace(old.setting, selected_default=selected)), site):
+            return selected
+    return None
+
+
+def _multicast_connections(state: SiteState) -> list[Connection]:
+    connections = []
+    for need in corosync_needs(state):
+        connections += [connection for connection in need.connections if connection.group is not None]
+    return connections
 
 
 def _queriers(state: SiteState) -> set[tuple[str, object]]:

@@ -136,6 +136,17 @@ def _first_loss(case: FactIndex) -> tuple[list[float], tuple[Fact, ...]]:
     return ages_s, tuple(cite((first, *starts.values())))
 
 
+def uptime_at_loss_s(case: FactIndex) -> float | None:
+    """Return the longest uptime of any node's corosync at the start of the current multicast loss.
+
+    The result is 0 if the nodes never found each other, and None if the logs do not show every start.
+    """
+    if find_failure_to_form(case):
+        return 0.0
+    ages_s, _ = case.derived(_first_loss)
+    return max(ages_s) if len(ages_s) >= max(2, len(case.traffic.nodes)) else None
+
+
 def find_cluster_loss_at_expiry(case: FactIndex) -> RuleFinding | None:
     """Detect that corosync began to lose multicast one membership interval after a node started."""
     ages_s, facts = case.derived(_first_loss)

@@ -22,6 +22,9 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths i
     cluster_paths,
     has_known_path,
 )
+from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.host_findings import (
+    find_corosync_multicast_loss,
+)
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.probe_findings import (
     is_link_local_alias,
 )
@@ -111,7 +114,7 @@ def find_local_querier_enabled(case: FactIndex) -> RuleFinding | None:
         for switch in case.all(Snooping)
         if switch.querier
         and switch.where not in inactive
-        and switch.on is not False
+        and (switch.on is not False or switch.is_router)
         and switch.family is case.family
         and case.may_be_cluster_vlan(switch.vlan)
     ]
@@ -408,12 +411,15 @@ def find_querier_in_other_vlan(case: FactIndex) -> RuleFinding | None:
 def find_local_querier_in_other_vlan(case: FactIndex) -> RuleFinding | None:
     """Detect that the switches have a querier configured in another VLAN but not in the cluster's VLAN."""
     own = [
-        switch for switch in case.all(Snooping) if switch.on and switch.family is case.family and switch.vlan
+        switch
+        for switch in case.all(Snooping)
+        if (switch.on or switch.is_router) and switch.family is case.family and switch.vlan
     ]
     here = [switch for switch in own if switch.vlan in case.vlans]
     elsewhere = [switch for switch in own if switch.querier and switch not in here]
     candidates = [switch for switch in here if switch.querier is not False]
-    if not here or candidates or not elsewhere or case.queriers or not case.pairs_with_outage:
+    has_loss = case.pairs_with_outage or (case.traffic.uses_multicast and find_corosync_multicast_loss(case))
+    if not any(switch.on for switch in here) or candidates or not elsewhere or case.queriers or not has_loss:
         return None
     text = (
         f"VLAN {join_names(switch.vlan for switch in elsewhere)} has a querier, but the cluster is in "

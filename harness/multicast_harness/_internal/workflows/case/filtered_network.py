@@ -1,0 +1,53 @@
+"""Test in the model whether a network that the input does not describe drops all multicast."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from multicast_harness._internal.diagnostics.diagnosis.traffic import Traffic
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.scenario.source import Data
+from multicast_harness._internal.workflows.case.forecast import SHORT_S, Forecast, cluster_of, forecast, until
+from multicast_harness._internal.workflows.case.loss_trace import trace_losses
+from multicast_harness._internal.workflows.fix.search import is_healthy
+from multicast_harness._internal.workflows.health.symptom import Symptom
+from multicast_harness._internal.workflows.trial import Edit, TimedBatch, edited
+
+FILTERED_KEY = "all-multicast-filtered"
+FILTERED_TEXT = "the network drops all multicast between the nodes, and delivers unicast"
+UNICAST_TEXT = "switch the cluster to unicast (transport udpu)"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FilteredNetwork:
+    """A prediction in which the nodes' links drop multicast, and a variant that works with unicast."""
+
+    failing: Forecast
+    fixed: LoadedVariant
+
+
+def try_filtered_network(
+    variant: LoadedVariant, observed: Symptom, batch: TimedBatch, traffic: Traffic
+) -> FilteredNetwork | None:
+    """Inject the loss of all multicast into a working network. Return None unless it matches the evidence.
+
+    Raises TimeLimitError.
+    """
+    cluster = cluster_of(build(variant))
+    if cluster is None:
+        return None
+    edits: list[Edit] = []
+    for node in cluster.hosts:
+        impairment: Data = {"loss": "100%", "only": "multicast", "from": node}
+        edits.append((("network", "nodes", node, "impair"), impairment))
+    filtered = edited(variant, edits)
+    plan = build(filtered)
+    trace = trace_losses(filtered, plan, batch, traffic)
+    if trace is None or not trace.explains(observed):
+        return None
+    failing = forecast(until(filtered, plan, SHORT_S), batch, traffic, trace.losses)
+    fixed = edited(failing.variant, [(("traffic", cluster.name, "transport"), "udpu")])
+    if failing.failure is None or failing.differences(observed) or not is_healthy(build(fixed), batch):
+        return None
+    return FilteredNetwork(failing=failing, fixed=fixed)
