@@ -2,9 +2,19 @@
 
 from dataclasses import replace
 
+import pytest
 from multicast_harness._internal.analysis.verdicts.redundancy import DownLink
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import Delivery, Direction
-from multicast_harness._internal.workflows.health.comparison import DEVICE, RING, Aspect, Property, pattern_of
+from multicast_harness._internal.workflows.health.comparison import (
+    DEVICE,
+    GROUP,
+    ONSET,
+    RING,
+    Aspect,
+    HealthPattern,
+    Property,
+    pattern_of,
+)
 from multicast_harness._internal.workflows.health.symptom import Symptom, View
 
 NODES = {name: name for name in "abc"}
@@ -24,13 +34,17 @@ def differences(first, second, *, uses_multicast=False):
     return set(patterns[0].differences(patterns[1]))
 
 
+def of_peers(properties):
+    return {key for key in properties if key.aspect is Aspect.PEERS}
+
+
 def test_split_differs_from_a_whole_cluster():
     assert RING in differences(symptom("ab", "c"), symptom("abc"))
 
 
 def test_splits_differ_if_other_nodes_are_isolated():
     expected = {Property(Aspect.PEERS, ("a", "b")), Property(Aspect.PEERS, ("a", "c"))}
-    assert differences(symptom("ab", "c"), symptom("ac", "b")) == expected
+    assert of_peers(differences(symptom("ab", "c"), symptom("ac", "b"))) == expected
 
 
 def test_unknown_state_differs_from_nothing():
@@ -40,7 +54,7 @@ def test_unknown_state_differs_from_nothing():
 def test_memberships_of_a_stalled_ring_are_ignored_only_with_multicast():
     breaking_up, broken = symptom("ab", "c", is_stalled=True), symptom("a", "b", "c")
     assert not differences(breaking_up, broken, uses_multicast=True)
-    assert differences(breaking_up, broken) == {Property(Aspect.PEERS, ("a", "b"))}
+    assert of_peers(differences(breaking_up, broken)) == {Property(Aspect.PEERS, ("a", "b"))}
 
 
 def test_stalled_ring_with_all_members_matches_a_split_but_not_a_healthy_cluster():
@@ -74,3 +88,23 @@ def test_missing_vote_of_the_quorum_device_differs():
 
 def test_stopped_daemon_outside_the_cluster_is_no_fault():
     assert not differences(symptom("abc", stopped=("qnetd",)), symptom("abc"))
+
+
+def test_exited_daemon_is_ignored_only_while_a_multicast_ring_breaks_up():
+    exited = symptom("a", "b", stopped=("c",))
+    assert not differences(replace(exited, loses_multicast=True), symptom("ab", "c"), uses_multicast=True)
+    assert Property(Aspect.DAEMON, ("c",)) in differences(exited, symptom("a", "b", "c"), uses_multicast=True)
+
+
+def test_whole_ring_directly_after_a_loss_of_multicast_matches_a_split():
+    assert not differences(symptom("abc", loses_multicast=True), symptom("a", "b", "c"), uses_multicast=True)
+
+
+def test_loss_of_multicast_differs_from_a_loss_of_the_token():
+    starved, cut = symptom("ab", "c", loses_multicast=True), symptom("ab", "c", loses_token=True)
+    assert differences(starved, cut, uses_multicast=True) == {GROUP}
+
+
+@pytest.mark.parametrize(("observed_s", "expected"), [(0, [ONSET]), (120, [ONSET]), (230, []), (86400, [])])
+def test_only_a_clearly_earlier_onset_differs_from_a_prediction(observed_s, expected):
+    assert HealthPattern(onset_s=observed_s).differences(HealthPattern(onset_s=260)) == expected

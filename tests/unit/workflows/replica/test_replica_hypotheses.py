@@ -1,6 +1,7 @@
 """The choice of the faults to inject, and the scenarios that inject them."""
 
 from dataclasses import replace
+from itertools import permutations
 from types import SimpleNamespace
 
 import pytest
@@ -19,7 +20,7 @@ from multicast_harness._internal.workflows.replica.injection import Injections
 from multicast_harness._internal.workflows.replica.site_replica import plan_of
 from multicast_harness._internal.workflows.replica.trial_lab import StalledError
 
-from tests.unit.workflows.replica.test_replica_matching import SPLIT, WHOLE
+from tests.unit.workflows.replica.test_replica_matching import ALONE, SPLIT, WHOLE
 from tests.unit.workflows.replica.test_replica_network import corosync_conf, host, replica_of
 
 STALLED = replace(WHOLE, is_stalled=True)
@@ -90,3 +91,10 @@ def test_hypotheses_whose_runs_stall_are_reported():
     assert (injections.stalled, injections.tried) == (hypotheses(SPLIT), [])
     text = describe_untested(SimpleNamespace(injections=injections))
     assert all(hypothesis.text in text for hypothesis in injections.stalled)
+
+
+def test_probes_with_working_unicast_refute_all_hypotheses_except_the_loss_of_multicast():
+    pairs = list(permutations(("n1", "n2", "n3"), 2))
+    probed = replace(ALONE, probes=dict.fromkeys(pairs, False), unicast_probes=frozenset(pairs))
+    assert HypothesisKind.TOTAL_LOSS in [each.kind for each in hypotheses(ALONE, "udp")]
+    assert [each.kind for each in hypotheses(probed, "udp")] == [HypothesisKind.MULTICAST_LOSS]

@@ -25,6 +25,7 @@ from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.source import Data
 from multicast_harness._internal.workflows.case.forecast import (
     LONG_S,
+    SETTLED_S,
     Forecast,
     cluster_of,
     load_draft,
@@ -80,6 +81,7 @@ def trace_losses(variant: LoadedVariant, plan: Plan, batch: TimedBatch, traffic:
         multicast=frozenset(multicast),
         unicast=frozenset(_lasting_losses(result.unicast_losses, names)),
         onset_s=min(multicast.values(), default=None),
+        delayed=frozenset(pair for pair, at_s in multicast.items() if at_s > SETTLED_S),
     )
     unknowns = tuple(map(unknown_of, vendor_defaults(result.defaults)))
     return LossTrace(nodes=tuple(names.values()), losses=losses, unknowns=unknowns)
@@ -144,6 +146,8 @@ def select_default(
     draft = valid.draft
     settings = {switch.name: switch.settings for switch in draft.switches}
     for selected in list_alternatives(trace.unknowns):
+        if batch.left_s < batch.within_s / 2:
+            break  # The prediction and the search for a fix need the remaining time.
         entries = with_selected_default(settings, selected)
         switches = tuple(replace(switch, settings=entries[switch.name]) for switch in draft.switches)
         changed = replace(valid, draft=replace(draft, switches=switches))

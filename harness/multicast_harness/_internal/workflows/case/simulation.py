@@ -20,6 +20,7 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.delivery
 )
 from multicast_harness._internal.diagnostics.diagnosis.topics.simulation import (
     UNCLASSIFIED,
+    FilteredInModel,
     ModelFinding,
 )
 from multicast_harness._internal.errors import HarnessError
@@ -90,7 +91,7 @@ class Simulation:
     plan: Plan | None = None
     forecast: Forecast | None = None
     repair: Repair | None = None
-    findings: tuple[ModelFinding, ...] = ()
+    findings: tuple[ModelFinding | FilteredInModel, ...] = ()
     doubts: tuple[Assumption, ...] = ()
     assumptions: tuple[Assumption, ...] = ()
     is_stall: bool = False
@@ -155,11 +156,15 @@ def _with_host_interfaces(result: Simulation, renamed: Mapping[str, Mapping[str,
             sentences.append("".join(names.get(part, part) for part in parts))
         return ". ".join(sentences)
 
+    findings = [
+        replace(finding, text=restore(finding.text)) if isinstance(finding, ModelFinding) else finding
+        for finding in result.findings
+    ]
     explanation = tuple(map(restore, result.reproduction.explanation))
     return replace(
         result,
         reproduction=replace(result.reproduction, explanation=explanation),
-        findings=tuple(replace(finding, text=restore(finding.text)) for finding in result.findings),
+        findings=tuple(findings),
     )
 
 
@@ -275,7 +280,10 @@ def _may_be_filtered(valid: ValidDraft, reading: Reading, observed: Symptom) -> 
     is_known = any(each.is_read and not each.name.startswith(bridges) for each in valid.draft.switches)
     is_suspected = any(cause.key == FILTERED_KEY for cause in reading.assessment.faults)
     has_ring_fault = observed.has_cluster_fault or observed.is_stalled
-    return has_ring_fault and (is_suspected or not is_known) and _is_open_multicast_fault(reading, observed)
+    # The memberships alone are the same if the network drops everything.
+    may_have_unicast = observed.loses_multicast or bool(observed.unicast_probes) or observed.onset_s == 0
+    is_plausible = has_ring_fault and may_have_unicast and (is_suspected or not is_known)
+    return is_plausible and _is_open_multicast_fault(reading, observed)
 
 
 def _with_filtered_network(result: Simulation, filtered: FilteredNetwork, reading: Reading) -> Simulation:
@@ -287,11 +295,9 @@ def _with_filtered_network(result: Simulation, filtered: FilteredNetwork, readin
         predicted=filtered.failing.describe(),
         replayed=(FILTERED_TEXT,),
     )
-    text = "the hosts work in the model, and show the observed symptom if the network drops all multicast"
-    findings = [ModelFinding(cause=FILTERED_KEY, text=text, is_confirmed=False)]
-    if find_cluster_loss_at_expiry(reading.facts):
-        findings = []  # The time of the loss points to snooping on the unknown switch.
-    return replace(result, reproduction=reproduction, filtered=filtered, findings=tuple(findings))
+    # A loss after one membership interval points to snooping on the unknown switch.
+    facts = () if find_cluster_loss_at_expiry(reading.facts) else (FilteredInModel(),)
+    return replace(result, reproduction=reproduction, filtered=filtered, findings=facts)
 
 
 def _explain(

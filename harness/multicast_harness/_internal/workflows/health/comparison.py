@@ -206,7 +206,7 @@ def _links(
 
 def _multicast_losses(symptom: Symptom, *, is_disturbed: bool) -> Iterator[tuple[Property, bool]]:
     """Yield the known delivery of multicast."""
-    # A successful probe may have ended before a membership expired, unless the same test shows a loss.
+    # A test without any loss may have ended before the fault began.
     if not all(symptom.probes.values()):
         for pair, has_arrived in symptom.probes.items():
             yield Property(Aspect.MULTICAST, pair), has_arrived

@@ -20,6 +20,8 @@ class Losses:
     multicast: Pairs = frozenset()
     unicast: Pairs = frozenset()
     onset_s: float | None = None
+    delayed: Pairs = frozenset()
+    """The paths whose multicast may arrive until a membership expires, so that a short probe succeeds."""
 
     @property
     def only_multicast(self) -> Pairs:
@@ -39,7 +41,8 @@ class Losses:
         """Return the results that a probe has on each path."""
         holds = {}
         for pair in permutations(nodes, 2):
-            holds[Property(Aspect.MULTICAST, pair)] = pair not in self.multicast
+            if pair not in self.delayed:
+                holds[Property(Aspect.MULTICAST, pair)] = pair not in self.multicast
             holds[Property.of_pair(Aspect.LINK, pair, 0)] = self.unicast.isdisjoint(permutations(pair))
         return holds
 

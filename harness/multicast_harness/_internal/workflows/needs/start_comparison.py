@@ -61,6 +61,10 @@ def start_mismatches(
         return []
     shown = predict_pattern(start) if measured is None else _lab_pattern(start, measured)
     differences = [key for key in observed.differences(shown) if not _is_ignored(key, state)]
+    # The needs do not tell when a loss begins, and a probe may have ended before a membership expired.
+    differences = [
+        key for key in differences if key.aspect is not Aspect.MULTICAST or not observed.holds[key]
+    ]
     # The model and a lab open new connections, whereas a running cluster may survive on its old ones.
     tracked = {key for key in tracked_properties(start) if observed.holds.get(key)} if differences else set()
     if keeps_connections:

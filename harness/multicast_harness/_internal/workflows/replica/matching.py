@@ -69,7 +69,7 @@ def losses_on(paths: Iterable[Path]) -> Losses:
     for path in paths:
         if path.link != QUORUM_DEVICE_LINK and path.sender != path.receiver:
             (multicast if path.destination.is_multicast else unicast).add((path.sender, path.receiver))
-    return Losses(multicast=frozenset(multicast), unicast=frozenset(unicast))
+    return Losses(multicast=frozenset(multicast), unicast=frozenset(unicast), delayed=frozenset(multicast))
 
 
 def _host_pair(pair: tuple[str, str], application: Application) -> tuple[str, str]:

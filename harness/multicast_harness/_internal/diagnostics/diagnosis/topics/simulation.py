@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite, KnownCause
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding
+from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, make_finding
 from multicast_harness._internal.diagnostics.diagnosis.observation import DescribedFact
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import DiagnosisRule, Weight, define, rule
 
@@ -43,6 +43,21 @@ class ModelFinding(DescribedFact):
     def describe(self) -> str:
         """Return the model's explanation."""
         return self.text
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FilteredInModel(DescribedFact):
+    """The fact that the hosts work in the model, and show the symptom if their network drops multicast."""
+
+    def describe(self) -> str:
+        """Return the model's result."""
+        return "the hosts work in the model, and show the observed symptom if the network drops all multicast"
+
+
+def find_filtered_in_model(case: FactIndex) -> RuleFinding | None:
+    """Detect that the loss of all multicast in the network matches the evidence in the model."""
+    facts = case.all(FilteredInModel)
+    return make_finding(facts[0].describe(), facts) if facts else None
 
 
 @dataclass(frozen=True, slots=True)

@@ -18,12 +18,10 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     TrunkLacks,
 )
 from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names, make_finding
+from multicast_harness._internal.diagnostics.diagnosis.incidents.current_state import starved_nodes
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import (
     cluster_paths,
     has_known_path,
-)
-from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.host_findings import (
-    find_corosync_multicast_loss,
 )
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.probe_findings import (
     is_link_local_alias,
@@ -418,7 +416,9 @@ def find_local_querier_in_other_vlan(case: FactIndex) -> RuleFinding | None:
     here = [switch for switch in own if switch.vlan in case.vlans]
     elsewhere = [switch for switch in own if switch.querier and switch not in here]
     candidates = [switch for switch in here if switch.querier is not False]
-    has_loss = case.pairs_with_outage or (case.traffic.uses_multicast and find_corosync_multicast_loss(case))
+    has_loss = case.pairs_with_outage or (
+        case.traffic.uses_multicast and starved_nodes(case.timeline, case.traffic)
+    )
     if not any(switch.on for switch in here) or candidates or not elsewhere or case.queriers or not has_loss:
         return None
     text = (

@@ -1,0 +1,125 @@
+"""The model reproduces a loss of multicast at any time of collection, but not the evidence of other faults."""
+
+from pathlib import Path
+
+import multicast_harness as mcast
+import pytest
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.ingest.load import load_site
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.workflows.needs.cablings.search import Cablings
+from multicast_harness._internal.workflows.needs.start_comparison import agrees_with_evidence
+
+from tests.symptom_sites import PHASES, Evidence, Fault, write_case
+
+RECORDED = Path(__file__).parent / "recorded_faults"
+"""Trimmed archives from labs with corosync 3.1.7, whose switch files and systemd logs were scripted."""
+NO_QUERIER, PROVIDER = Fault("no-querier"), Fault("provider")
+DEAF, CUT = Fault("multicast-in-dropped", 1), Fault("wrong-vlan", 1)
+
+pytestmark = pytest.mark.slow
+
+
+def diagnose(folder):
+    return mcast.diagnose_case(folder, within_s=600, lab=False)
+
+
+def passing_variants(case, tmp_path):
+    plans = build_all(tmp_path / "site.scenario.yaml", text=case.as_scenario())
+    return [plan.variant for plan in plans if predict(plan).outcome.status is Status.PASSED]
+
+
+def agrees_at_start(folder):
+    site = load_site([folder])
+    return agrees_with_evidence(Cablings([site, site]).old, site)
+
+
+def selected_keys(assumptions):
+    return [entry.parameter("selected") for entry in assumptions if entry.parameter("selected")]
+
+
+@pytest.mark.parametrize(
+    ("name", "cause"),
+    [
+        ("queries-dropped", "host-firewall-igmp"),
+        ("srx-one-vlan", "querier-in-other-vlan"),
+        ("bridge-querier-lost", "snooping-without-querier"),
+    ],
+)
+def test_recorded_loss_of_multicast_gets_its_cause_and_a_scenario(tmp_path, name, cause):
+    case = diagnose(RECORDED / name)
+    assert (case.report.causes[0].key, case.report.causes[0].certainty) == (cause, "probable")
+    assert case.report.reproduction.status == "reproduced"
+    assert case.simulation.explains(case.reading)
+    assert passing_variants(case, tmp_path) == ["fault", "fix"]
+
+
+def test_recorded_provider_gets_a_scenario_that_loses_only_multicast(tmp_path):
+    case = diagnose(RECORDED / "hosted-no-multicast")
+    assert case.report.causes[0].key == "all-multicast-filtered"
+    losses = case.simulation.filtered.failing.losses
+    assert (len(losses.multicast), len(losses.unicast)) == (6, 0)
+    assert passing_variants(case, tmp_path) == ["fault", "fix"]
+
+
+def test_node_without_its_cluster_address_gets_no_vlan_fault():
+    case = diagnose(RECORDED / "missing-auto")
+    keys = [cause.key for cause in case.report.causes]
+    assert keys[0] == "interface-down"
+    assert "vlan-mismatch" not in keys
+    assert case.report.reproduction.status != "reproduced"
+
+
+def test_router_queries_without_snooping():
+    assert diagnose(RECORDED / "ok-srx").exit_code is ExitCode.OK
+    assert agrees_at_start(RECORDED / "ok-srx")
+
+
+@pytest.mark.parametrize("phase", PHASES)
+def test_every_phase_of_a_break_up_matches_the_same_fault(tmp_path, phase):
+    folder = write_case(tmp_path, DEAF, Evidence(DEAF, phase))
+    assert diagnose(folder).report.reproduction.status == "reproduced"
+    assert agrees_at_start(folder)
+
+
+@pytest.mark.parametrize(
+    ("site", "evidence"),
+    [
+        pytest.param(DEAF, Evidence(NO_QUERIER, starved=2), id="another node"),
+        pytest.param(DEAF, Evidence(Fault("multicast-out-dropped", 2), has_omping=True), id="other paths"),
+        pytest.param(CUT, Evidence(DEAF, "retransmitting"), id="site loses unicast"),
+        pytest.param(DEAF, Evidence(CUT), id="evidence loses unicast"),
+        pytest.param(Fault("igmp-dropped", 1), Evidence(PROVIDER), id="earlier loss"),
+    ],
+)
+def test_evidence_of_another_fault_is_not_reproduced(tmp_path, site, evidence):
+    assert diagnose(write_case(tmp_path, site, evidence)).report.reproduction.status != "reproduced"
+
+
+def test_evidence_selects_a_vendor_default_for_the_scenario_and_the_rehearsal(tmp_path):
+    """The Catalyst profile assumes that a VLAN without a router port is flooded."""
+    folder = write_case(tmp_path / "case", NO_QUERIER, Evidence(NO_QUERIER))
+    case = diagnose(folder)
+    assert (case.report.causes[0].key, case.report.fix.is_verified) == ("snooping-without-querier", True)
+    assert selected_keys(case.report.assumptions) == ["unregistered"]
+    assert passing_variants(case, tmp_path) == ["fault", "fix"]
+
+    mcast.write_fix(case.change, tmp_path / "planned")
+    rehearsal = mcast.rehearse(folder, tmp_path / "planned", lab=False)
+    assert AssumptionCode.START_MISMATCH not in [entry.code for entry in rehearsal.assumptions]
+    assert selected_keys(rehearsal.assumptions) == ["unregistered"]
+    assert rehearsal.exit_code is ExitCode.OK
+
+
+@pytest.mark.parametrize("fault", [PROVIDER, Fault("new filter of a provider")], ids=str)
+def test_provider_without_a_probe_is_suggested_but_not_confirmed(tmp_path, fault):
+    case = diagnose(write_case(tmp_path / "case", fault, Evidence(fault)))
+    assert (case.report.causes[0].key, case.report.causes[0].certainty) == (
+        "all-multicast-filtered",
+        "possible",
+    )
+    assert case.report.reproduction.status == "partly-reproduced"
+    assert passing_variants(case, tmp_path) == ["fault", "fix"]
