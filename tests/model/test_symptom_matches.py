@@ -1,4 +1,4 @@
-"""The model reproduces a loss of multicast at any time of collection, but not the evidence of other faults."""
+"""The model reproduces a loss of multicast at any time of collection, but no other fault."""
 
 from pathlib import Path
 
@@ -15,7 +15,7 @@ from multicast_harness._internal.workflows.needs.start_comparison import agrees_
 
 from tests.symptom_sites import PHASES, Evidence, Fault, write_case
 
-RECORDED = Path(__file__).parent / "recorded_faults"
+RECORDED = Path(__file__).parent / "recorded_symptoms"
 """Trimmed archives from labs with corosync 3.1.7, whose switch files and systemd logs were scripted."""
 NO_QUERIER, PROVIDER = Fault("no-querier"), Fault("provider")
 DEAF, CUT = Fault("multicast-in-dropped", 1), Fault("wrong-vlan", 1)
@@ -74,7 +74,7 @@ def test_node_without_its_cluster_address_gets_no_vlan_fault():
 
 
 def test_router_queries_without_snooping():
-    assert diagnose(RECORDED / "ok-srx").exit_code is ExitCode.OK
+    assert diagnose(RECORDED / "ok-srx").exit_code is ExitCode.PASSED
     assert agrees_at_start(RECORDED / "ok-srx")
 
 
@@ -111,7 +111,8 @@ def test_evidence_selects_a_vendor_default_for_the_scenario_and_the_rehearsal(tm
     rehearsal = mcast.rehearse(folder, tmp_path / "planned", lab=False)
     assert AssumptionCode.START_MISMATCH not in [entry.code for entry in rehearsal.assumptions]
     assert selected_keys(rehearsal.assumptions) == ["unregistered"]
-    assert rehearsal.exit_code is ExitCode.OK
+    _title, *quorum = rehearsal.need_states[0]
+    assert quorum == ["broken", "healthy"]
 
 
 @pytest.mark.parametrize("fault", [PROVIDER, Fault("new filter of a provider")], ids=str)

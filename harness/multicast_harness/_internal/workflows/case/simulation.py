@@ -20,7 +20,6 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.delivery
 )
 from multicast_harness._internal.diagnostics.diagnosis.topics.simulation import (
     UNCLASSIFIED,
-    FilteredInModel,
     ModelFinding,
 )
 from multicast_harness._internal.errors import HarnessError
@@ -91,7 +90,7 @@ class Simulation:
     plan: Plan | None = None
     forecast: Forecast | None = None
     repair: Repair | None = None
-    findings: tuple[ModelFinding | FilteredInModel, ...] = ()
+    findings: tuple[ModelFinding, ...] = ()
     doubts: tuple[Assumption, ...] = ()
     assumptions: tuple[Assumption, ...] = ()
     is_stall: bool = False
@@ -156,15 +155,11 @@ def _with_host_interfaces(result: Simulation, renamed: Mapping[str, Mapping[str,
             sentences.append("".join(names.get(part, part) for part in parts))
         return ". ".join(sentences)
 
-    findings = [
-        replace(finding, text=restore(finding.text)) if isinstance(finding, ModelFinding) else finding
-        for finding in result.findings
-    ]
     explanation = tuple(map(restore, result.reproduction.explanation))
     return replace(
         result,
         reproduction=replace(result.reproduction, explanation=explanation),
-        findings=tuple(findings),
+        findings=tuple(replace(finding, text=restore(finding.text)) for finding in result.findings),
     )
 
 
@@ -295,9 +290,11 @@ def _with_filtered_network(result: Simulation, filtered: FilteredNetwork, readin
         predicted=filtered.failing.describe(),
         replayed=(FILTERED_TEXT,),
     )
+    text = "the hosts work in the model, and show the observed symptom if the network drops all multicast"
+    finding = ModelFinding(cause=FILTERED_KEY, text=text, is_confirmed=False, is_injected=True)
     # A loss after one membership interval points to snooping on the unknown switch.
-    facts = () if find_cluster_loss_at_expiry(reading.facts) else (FilteredInModel(),)
-    return replace(result, reproduction=reproduction, filtered=filtered, findings=facts)
+    findings = () if find_cluster_loss_at_expiry(reading.facts) else (finding,)
+    return replace(result, reproduction=reproduction, filtered=filtered, findings=findings)
 
 
 def _explain(

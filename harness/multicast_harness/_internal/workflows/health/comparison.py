@@ -46,6 +46,8 @@ class Aspect(StrEnum):
     """A node has quorum."""
     DAEMON = "daemon"
     """Corosync runs on a node."""
+    FENCING = "fencing"
+    """A node is not fenced."""
     ONSET = "onset"
     """The time at which the loss of multicast begins. It appears only as a difference."""
 
@@ -81,6 +83,7 @@ _PHRASES = {
     Aspect.DEVICE: "the vote of the quorum device",
     Aspect.PROGRESS: "the progress of messages",
     Aspect.DAEMON: "whether corosync runs on {}",
+    Aspect.FENCING: "the fencing of {}",
     Aspect.ONSET: "the time at which the loss begins",
 }
 
@@ -88,6 +91,19 @@ _PHRASES = {
 def is_roughly_equal(first_s: float, second_s: float) -> bool:
     """Return whether two durations differ by no more than protocol timers and log intervals explain."""
     return abs(first_s - second_s) <= max(_TOLERANCE_S, _TOLERANCE_SHARE * max(first_s, second_s))
+
+
+class Span(NamedTuple):
+    """The time from the first failure to the last recovery. ``end_s`` is None if no recovery is known."""
+
+    start_s: float
+    end_s: float | None
+
+    def fits(self, other: Span, within_s: float) -> bool:
+        """Return whether another span has roughly the same start, and the same end if this one has an end."""
+        if abs(other.start_s - self.start_s) > within_s:
+            return False
+        return self.end_s is None or (other.end_s is not None and abs(other.end_s - self.end_s) <= within_s)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -100,6 +116,9 @@ class HealthPattern:
     holds: Mapping[Property, bool] = field(default_factory=dict)
     description: str = ""
     onset_s: float | None = None
+    spans: Mapping[Property, Span] = field(default_factory=dict)
+    """The periods of the failures in a past incident. Each time may differ by ``tolerance_s``."""
+    tolerance_s: float = 0.0
 
     def differences(self, other: HealthPattern) -> list[Property]:
         """Return the properties that hold in one pattern and fail in the other.
@@ -108,6 +127,9 @@ class HealthPattern:
         can begin at any time after the start. An onset that is clearly earlier is a difference.
         """
         differences = [key for key, holds in self.holds.items() if other.holds.get(key, holds) != holds]
+        for key, span in self.spans.items():
+            if key in other.spans and not span.fits(other.spans[key], self.tolerance_s):
+                differences.append(key)
         own_s, other_s = self.onset_s, other.onset_s
         if own_s is not None and other_s is not None and not is_roughly_equal(min(own_s, other_s), other_s):
             differences.append(ONSET)

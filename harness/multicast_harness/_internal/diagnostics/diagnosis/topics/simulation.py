@@ -39,25 +39,18 @@ class ModelFinding(DescribedFact):
     title: str = ""
     remedy: str = ""
     command: str = ""
+    is_injected: bool = False
+    """Whether the configuration works, and the model fails only because its network drops multicast."""
 
     def describe(self) -> str:
         """Return the model's explanation."""
         return self.text
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class FilteredInModel(DescribedFact):
-    """The fact that the hosts work in the model, and show the symptom if their network drops multicast."""
-
-    def describe(self) -> str:
-        """Return the model's result."""
-        return "the hosts work in the model, and show the observed symptom if the network drops all multicast"
-
-
-def find_filtered_in_model(case: FactIndex) -> RuleFinding | None:
-    """Detect that the loss of all multicast in the network matches the evidence in the model."""
-    facts = case.all(FilteredInModel)
-    return make_finding(facts[0].describe(), facts) if facts else None
+def find_injected_match(case: FactIndex) -> RuleFinding | None:
+    """Detect that the model matches the evidence if its network drops all multicast."""
+    facts = [fact for fact in case.all(ModelFinding) if fact.is_injected]
+    return make_finding(facts[0].text, facts) if facts else None
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,7 +62,7 @@ class PredictedFailures:
 
     def __call__(self, case: FactIndex) -> Iterator[RuleFinding]:
         for fact in case.all(ModelFinding):
-            if (fact.cause, fact.is_confirmed) == (self.cause, self.is_confirmed):
+            if (fact.cause, fact.is_confirmed) == (self.cause, self.is_confirmed) and not fact.is_injected:
                 for site in fact.sites or (None,):
                     yield RuleFinding(
                         text=fact.text,

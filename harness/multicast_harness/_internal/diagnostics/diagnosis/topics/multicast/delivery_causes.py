@@ -15,7 +15,7 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.multicast import p
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast import switch_findings as switches
 from multicast_harness._internal.diagnostics.diagnosis.topics.ports.port_findings import find_low_rate_limits
 from multicast_harness._internal.diagnostics.diagnosis.topics.simulation import (
-    find_filtered_in_model,
+    find_injected_match,
     predicted,
 )
 
@@ -206,7 +206,7 @@ ALL_MULTICAST_FILTERED = define(
          "the memberships had not expired yet, so something else stopped the multicast"),
     rule(W.FITS, delivery.find_failure_to_form,
          "a snooping switch forwards a group at first, even without a querier"),
-    rule(W.POINTS, find_filtered_in_model,
+    rule(W.POINTS, find_injected_match,
          "snooping on an unknown switch can have the same effect", is_ambiguous=True),
     *predicted("all-multicast-filtered"),
 )  # fmt: skip

@@ -26,6 +26,7 @@ SNOOPING_WITHOUT_QUERIER = define(
             "or disable snooping"
         ),
         catalogue="querier-missing/short-test-passes",
+        explained_by=("querier-in-other-vlan",),
         multicast_only=True,
     ),
     rule(W.POINTS, probes.find_stop_at_membership_expiry,

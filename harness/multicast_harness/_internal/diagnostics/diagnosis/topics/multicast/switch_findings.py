@@ -115,6 +115,7 @@ def find_local_querier_enabled(case: FactIndex) -> RuleFinding | None:
         and (switch.on is not False or switch.is_router)
         and switch.family is case.family
         and case.may_be_cluster_vlan(switch.vlan)
+        and case.derived(ClusterPorts).may_use(switch.vlan)
     ]
     return make_finding(
         f"the querier is enabled on {join_names(switch.where or 'a switch' for switch in querying)}", querying
@@ -413,7 +414,9 @@ def find_local_querier_in_other_vlan(case: FactIndex) -> RuleFinding | None:
         for switch in case.all(Snooping)
         if (switch.on or switch.is_router) and switch.family is case.family and switch.vlan
     ]
-    here = [switch for switch in own if switch.vlan in case.vlans]
+    # The ports of the nodes show the cluster's VLAN if the hosts do not tag their frames.
+    vlans = case.vlans or set(case.derived(ClusterPorts).link_vlans.values()) - {""}
+    here = [switch for switch in own if switch.vlan in vlans]
     elsewhere = [switch for switch in own if switch.querier and switch not in here]
     candidates = [switch for switch in here if switch.querier is not False]
     has_loss = case.pairs_with_outage or (
@@ -423,7 +426,7 @@ def find_local_querier_in_other_vlan(case: FactIndex) -> RuleFinding | None:
         return None
     text = (
         f"VLAN {join_names(switch.vlan for switch in elsewhere)} has a querier, but the cluster is in "
-        f"VLAN {join_names(sorted(case.vlans))}, where no switch has a querier enabled"
+        f"VLAN {join_names(sorted(vlans))}, where no switch has a querier enabled"
     )
     return make_finding(text, (*elsewhere, *here))
 

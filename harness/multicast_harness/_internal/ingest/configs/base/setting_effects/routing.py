@@ -5,6 +5,7 @@ from multicast_harness._internal.ingest.configs.base.setting_effects.common impo
     JUNOS_UNIT,
     JUNOS_VRF,
     routing,
+    setting,
 )
 
 _PROTOCOL = rf"(?:router (?:bgp|ospf\S*|isis)|{JUNOS_VRF}protocols (?:bgp|ospf3?|isis))"
@@ -61,6 +62,11 @@ ROUTING = (
         r"vrf context \S+ ip(?:v6)? route|/ip(?:v6)? route",
     ),
     routing(Effect.SERVES, r"ip nat (?:inside|outside)|security nat|/ip(?:v6)? firewall nat"),
+    setting(
+        Effect.SERVES,
+        "security zones are not modelled",
+        r"security zones security-zone \S+ (?:interfaces|host-inbound-traffic)",
+    ),
     routing(Effect.SERVES, r"/interface wireguard peers|/ip ipsec peer"),
     routing(
         Effect.ROUTES,
