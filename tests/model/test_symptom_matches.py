@@ -124,3 +124,24 @@ def test_provider_without_a_probe_is_suggested_but_not_confirmed(tmp_path, fault
     )
     assert case.report.reproduction.status == "partly-reproduced"
     assert passing_variants(case, tmp_path) == ["fault", "fix"]
+
+
+def test_dropped_igmp_is_reproduced_if_the_switch_is_assumed_to_flood(tmp_path):
+    """The Arista profile assumes that a group without members is flooded."""
+    fault = Fault("igmp-dropped", 1)
+    folder = write_case(tmp_path, fault, Evidence(fault))
+    rules = next(folder.glob("n1/commands/iptables-save*"))
+    for node in ("n2", "n3"):
+        (folder / node / "commands" / rules.name).write_text(rules.read_text())
+    switch = folder / "sw1.cfg"
+    text = switch.read_text().replace("version 15.2", "! device: sw1 (DCS-7050TX-64, EOS-4.28.3M)")
+    text = text.replace("GigabitEthernet1/0/", "Ethernet").replace(" 255.255.255.0", "/24")
+    switch.write_text(
+        text.replace("querier\n", "querier\nip igmp snooping vlan 10 querier address 10.0.0.250\n")
+    )
+    case = diagnose(folder)
+    assert (case.report.causes[0].key, case.report.reproduction.status) == (
+        "host-firewall-igmp",
+        "reproduced",
+    )
+    assert selected_keys(case.report.assumptions) == ["unregistered"]

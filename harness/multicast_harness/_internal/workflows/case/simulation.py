@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
@@ -200,7 +200,8 @@ def _describe_differences(predicted: Forecast, observed: Symptom) -> str:
 def _load(valid: ValidDraft, observed: Symptom) -> LoadedVariant:
     """Load a draft, with a stream that represents omping if the probes are the only symptom."""
     variant = load_draft(valid)
-    is_only_probed = not observed.has_cluster_fault and not all(observed.probes.values())
+    has_ring_fault = observed.has_cluster_fault or (observed.is_stalled and observed.loses_multicast)
+    is_only_probed = not has_ring_fault and not all(observed.probes.values())
     return with_probe(variant) if is_only_probed or not valid.draft.cluster else variant
 
 
@@ -241,10 +242,14 @@ def _simulate(valid: ValidDraft, reading: Reading, observed: Symptom, batch: Tim
     return _explain(result, predicted, reading, observed, batch)
 
 
-def _is_open_multicast_fault(reading: Reading, observed: Symptom) -> bool:
-    """Return whether a fault lasts, and no probable cause lies outside the multicast of the network."""
+def _is_open_multicast_fault(reading: Reading, observed: Symptom, *, on_hosts: Collection[str] = ()) -> bool:
+    """Return whether a fault lasts, and all probable causes concern the multicast of the network.
+
+    ``on_hosts`` holds the keys of the causes that count although they lie on a host.
+    """
     for cause in _probable_causes(reading, observed):
-        if not cause.kind.multicast_only or any(site.host for site in cause.sites):
+        is_in_network = cause.kind.multicast_only and not any(site.host for site in cause.sites)
+        if not is_in_network and cause.key not in on_hosts:
             return False
     return not observed.is_past or observed.loses_multicast
 
@@ -254,7 +259,9 @@ def _may_need_other_default(trace: LossTrace, reading: Reading, observed: Sympto
 
     If the model loses traffic on other paths, only probes justify a guess that adds further losses.
     """
-    if trace.explains(observed) or trace.losses.unicast or not _is_open_multicast_fault(reading, observed):
+    # The effect of an expired membership depends on the switch, even if a host causes the expiry.
+    is_open = _is_open_multicast_fault(reading, observed, on_hosts=EXPIRY_CAUSES)
+    if not is_open or trace.losses.unicast or trace.explains(observed):
         return False
     is_only_late = trace.explains(replace(observed, onset_s=None))
     return is_only_late or not trace.losses.multicast or not all(observed.probes.values())
@@ -385,7 +392,8 @@ def _predict(
     losses = None if trace is None else trace.losses
     durations_s = [SHORT_S, EXPIRED_S, LONG_S] if depends_on_snooping(plan) else [SHORT_S]
     if losses is not None and losses.onset_s is not None and losses.onset_s > SETTLED_S:
-        durations_s = [math.ceil((losses.onset_s + _BREAK_UP_S) / 10) * 10.0]
+        broken_s = math.ceil((losses.onset_s + _BREAK_UP_S) / 10) * 10.0
+        durations_s = sorted({broken_s, max(broken_s, LONG_S)})
     for end_s in durations_s:
         left_s = batch.left_s
         predicted = forecast(until(variant, plan, end_s), batch, reading.assessment.traffic, losses)

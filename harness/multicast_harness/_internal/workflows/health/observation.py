@@ -51,7 +51,9 @@ def observe(index: FactIndex) -> Symptom:
     if past.has_cluster_fault and not symptom.stopped:
         return _with_multicast_evidence(past, index)
     symptom = _with_multicast_evidence(symptom, index)
-    return replace(symptom, probes=dict(_probes(index)), is_disturbed=index.has_symptoms)
+    if not (symptom.is_stalled and symptom.loses_multicast):
+        symptom = replace(symptom, probes=dict(_probes(index)))
+    return replace(symptom, is_disturbed=index.has_symptoms)
 
 
 def observe_present(index: FactIndex) -> Symptom:
