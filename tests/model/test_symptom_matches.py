@@ -1,18 +1,25 @@
 """The model reproduces a loss of multicast at any time of collection, but no other fault."""
 
+from dataclasses import replace
 from pathlib import Path
 
 import multicast_harness as mcast
 import pytest
 from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import Delivery, Direction
 from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.workflows.case.loss_trace import with_directions
+from multicast_harness._internal.workflows.health.comparison import Aspect
+from multicast_harness._internal.workflows.health.observation import observe
 from multicast_harness._internal.workflows.needs.cablings.search import Cablings
 from multicast_harness._internal.workflows.needs.start_comparison import agrees_with_evidence
+from multicast_harness._internal.workflows.trial import TimedBatch
 
+from tests.collected_sites import write_site
 from tests.symptom_sites import PHASES, Evidence, Fault, write_case
 
 RECORDED = Path(__file__).parent / "recorded_symptoms"
@@ -145,3 +152,18 @@ def test_dropped_igmp_is_reproduced_if_the_switch_is_assumed_to_flood(tmp_path):
         "reproduced",
     )
     assert selected_keys(case.report.assumptions) == ["unregistered"]
+
+
+def test_one_way_loss_matches_only_in_the_same_direction(tmp_path):
+    rules = "*filter\n:INPUT ACCEPT [0:0]\n:OUTPUT ACCEPT [0:0]\n-A OUTPUT -p udp -j DROP\nCOMMIT\n"
+    case = diagnose(write_site(tmp_path, [(1, 2), (3,)], {3: {"iptables-save -c": rules}}))
+
+    def differing_aspects(lost):
+        directions = {lost: Delivery.NONE, lost.reverse(): Delivery.ALL}
+        observed = replace(observe(case.reading.facts), directions=directions)
+        batch, traffic = TimedBatch(600, lambda _: None), case.reading.assessment.traffic
+        predicted = with_directions(case.simulation.forecast, observed, batch, traffic)
+        return {key.aspect for key in predicted.differences(observed)}
+
+    assert not differing_aspects(Direction(0, "n3", "n1"))
+    assert differing_aspects(Direction(0, "n1", "n3")) == {Aspect.DIRECTION}

@@ -98,3 +98,8 @@ def test_probes_with_working_unicast_refute_all_hypotheses_except_the_loss_of_mu
     probed = replace(ALONE, probes=dict.fromkeys(pairs, False), unicast_probes=frozenset(pairs))
     assert HypothesisKind.TOTAL_LOSS in [each.kind for each in hypotheses(ALONE, "udp")]
     assert [each.kind for each in hypotheses(probed, "udp")] == [HypothesisKind.MULTICAST_LOSS]
+
+
+def test_ring_that_has_dissolved_is_first_tested_for_the_loss_of_all_multicast():
+    first, *_ = hypotheses(replace(ALONE, loses_multicast=True, starved=("n3",)), "udp")
+    assert (first.kind, set(first.hosts)) == (HypothesisKind.MULTICAST_LOSS, {"n1", "n2", "n3"})

@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 from itertools import chain, permutations
+from math import comb
 from typing import Any
 
 from multicast_harness._internal.analysis.verdicts.phrases import listed
@@ -172,6 +173,10 @@ def _suspect_nodes(replica: SiteReplica, observed: Symptom, hinted: Sequence[str
 
     paused = [name for name in nodes if name in observed.paused]
     singled_out = paused or _break_tie(most_affected, nodes, observed, hinted)
+    # The first node that fails to receive is not the origin if all other nodes have lost each other too.
+    is_dissolved = len(nodes) > _MAX_PLACES and len(_separated(observed, nodes)) == comb(len(nodes), 2)
+    if is_dissolved and observed.loses_multicast and not (paused or hinted or probed_pairs):
+        return [tuple(nodes), *((name,) for name in singled_out[:_MAX_PLACES])]
     if singled_out:
         return [(name,) for name in singled_out[:_MAX_PLACES]]
     if len(most_affected) > _MAX_PLACES:  # No node stands out, so the fault can be anywhere.

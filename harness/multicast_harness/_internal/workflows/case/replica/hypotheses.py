@@ -13,6 +13,7 @@ from multicast_harness._internal.diagnostics.diagnosis.cause_types import (
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
 from multicast_harness._internal.reporting.case import ReplicaHypothesis
 from multicast_harness._internal.terminal import replace_unprintable
+from multicast_harness._internal.workflows.case.filtered_network import FILTERED_KEY
 from multicast_harness._internal.workflows.case.replica.description import describe_run
 from multicast_harness._internal.workflows.replica.hypotheses import Hypothesis, HypothesisKind
 from multicast_harness._internal.workflows.replica.investigation import Investigation
@@ -89,6 +90,13 @@ def is_refuted(cause: Cause, investigation: Investigation) -> bool:
     """Return whether a cause is in host state with which the real daemon was healthy in the replica."""
     is_tested = investigation.runs_real_daemon and not investigation.omissions
     return is_tested and cause.key.startswith(RESTORED_CAUSES)
+
+
+def repeats_cause(investigation: Investigation, cause: Cause) -> bool:
+    """Return whether the best hypothesis only restates that the network forwards no multicast."""
+    hypothesis, _ = investigation.injections.matches[0]
+    is_everywhere = not _is_located(hypothesis, investigation.replica)
+    return is_everywhere and hypothesis.kind is HypothesisKind.MULTICAST_LOSS and cause.key == FILTERED_KEY
 
 
 def list_matches(investigation: Investigation) -> Iterator[ReplicaHypothesis]:

@@ -49,6 +49,7 @@ from multicast_harness._internal.workflows.case.replica.hypotheses import (
     hypothesis_cause,
     is_refuted,
     list_matches,
+    repeats_cause,
     suspected_kinds,
 )
 from multicast_harness._internal.workflows.health.symptom import Symptom
@@ -165,6 +166,8 @@ class Replication:
 
 def _with_hypothesis(reading: Reading, investigation: Investigation) -> Reading:
     """Rank the best hypothesis below the probable causes that the replica has not refuted."""
+    if reading.faults and repeats_cause(investigation, reading.faults[0]):
+        return reading
     causes = []
     for cause in reading.causes:
         if is_refuted(cause, investigation):
