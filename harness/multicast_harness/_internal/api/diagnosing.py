@@ -13,7 +13,7 @@ from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.site.flows import parse_flow
 from multicast_harness._internal.workflows.case.run import Case, diagnose_site
 
-DEFAULT_WITHIN_S = 5.0
+DEFAULT_WITHIN_S = 15.0
 _NEED_PREFIXES = ("tcp:", "udp:")
 
 

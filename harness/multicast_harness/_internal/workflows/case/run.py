@@ -133,7 +133,8 @@ class Case:
             from multicast_harness._internal.workflows.case.replica.scenario import replica_scenario_text  # noqa: PLC0415  loads the lab code
 
             return replica_scenario_text(replication.investigation, self.report, self.fencing)
-        if self.replay is not None:
+        is_modelled = self.simulation.shows_symptom or self.simulation.filtered is not None
+        if self.replay is not None and not is_modelled:
             raise NoScenarioError(f"the incident was not reproduced. {self.replay.report.text}")
         return regression_text(self.simulation, self.report)
 
@@ -247,6 +248,7 @@ class _LabStages:
         has_snapshots = bool(reading.material.inputs.snapshots)
         before_lab = partial(self._announce, replay)
         needs_replica = has_snapshots and not (replay is not None and replay.ends_search)
+        needs_replica = needs_replica and not self.simulation.explains(reading)
         if needs_replica and (is_unverified or (fix is not None and fix.remaining)):
             from multicast_harness._internal.workflows.case.replica.replication import replicate  # noqa: PLC0415  loads the lab code
 

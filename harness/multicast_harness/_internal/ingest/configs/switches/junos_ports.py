@@ -68,6 +68,8 @@ def _interface(device: Device, node: Node, names: VlanIndex, *, is_whole: bool) 
             device.lags[node.word] = port
         elif switching or has_lines or not below:
             device.ports[node.word] = port
+        if below and not switching:
+            node.take("vlan-tagging")  # The routed units specify the tags.
         node.is_used = True
     for unit in below:
         if not any(unit.at("family", family) for family in _SWITCHING) and "bridge" not in unit.value(
@@ -213,6 +215,8 @@ def _storm_control(device: Device, root: Node) -> None:
     older = root.at("ethernet-switching-options", "storm-control", "interface") or Node(word="")
     for entry in older.below:
         limit = _limit(entry)
+        if not entry.below:
+            limit = ""  # The factory setting limits only floods that take most of a link's bandwidth.
         names = (*device.ports, *device.lags) if entry.word == "all" else (entry.word.partition(".")[0],)
         for name in names:
             if (
