@@ -2,6 +2,10 @@
 
 from datetime import UTC, datetime, timedelta
 
+import yaml
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.plan.build import build_all
+
 NODES = ("app1", "app2", "app3")
 START = datetime(2025, 3, 11, 2, 14, tzinfo=UTC)
 _STATE = """root@{node}:~# corosync-quorumtool -s
@@ -63,7 +67,25 @@ def isolation(up_s, links=(0,)):
     return entries
 
 
-def write_site(folder, entries, *, links=1, portfast=True):
+def later(entries, delay_s):
+    """Return log entries with later times."""
+    return [(node, at_s + delay_s, text) for node, at_s, text in entries]
+
+
+def pause(start_s, length_s, *, logged_s, leaves):
+    """Return the log entries for a pause of app2, which corosync logs with the length ``logged_s``."""
+    end_s = start_s + length_s
+    message = f"[MAIN  ] Corosync main process was not scheduled (@1) for {logged_s * 1000:.4f} ms"
+    entries = [("app2", end_s, f"corosync[9]:   {message} (threshold is 2920.0000 ms).")]
+    for node, at_s, text in later(isolation(length_s + 1), start_s):
+        if "KNET" in text:
+            entries += [(node, at_s, text)] * (node != "app2")
+        elif leaves:
+            entries.append((node, max(at_s, end_s) if node == "app2" else at_s, text))
+    return entries
+
+
+def write_site(folder, entries, *, links=1, portfast=True, transport="knet", switch_lines=""):
     """Write a site whose links all use one switch. Without ``portfast``, the port of app2 blocks."""
     folder.mkdir(exist_ok=True)
     switch = "version 15.2\nhostname cedar\nspanning-tree mode rapid-pvst\nvlan 40\nvlan 41\n"
@@ -87,8 +109,9 @@ def write_site(folder, entries, *, links=1, portfast=True):
         (folder / node).mkdir()
         (folder / node / "state.txt").write_text(state, encoding="utf-8")
         (folder / node / "journal.txt").write_text(journal, encoding="utf-8")
-    (folder / "cedar.cfg").write_text(f"{switch}end\n", encoding="utf-8")
-    config = f"totem {{\n  version: 2\n  cluster_name: app\n}}\nnodelist {{\n{nodes}}}\n"
+    (folder / "cedar.cfg").write_text(f"{switch}{switch_lines}end\n", encoding="utf-8")
+    totem = "" if transport == "knet" else f"  transport: {transport}\n"
+    config = f"totem {{\n  version: 2\n  cluster_name: app\n{totem}}}\nnodelist {{\n{nodes}}}\n"
     config += "quorum {\n  provider: corosync_votequorum\n}\n"
     (folder / "corosync.conf").write_text(config, encoding="utf-8")
     return folder
@@ -97,3 +120,16 @@ def write_site(folder, entries, *, links=1, portfast=True):
 def write_blocked_flap(folder):
     """Write the incident in which a flap of one second blocks a port for 30 s."""
     return write_site(folder, carrier("app2", 0, 1) + isolation(34), portfast=False)
+
+
+def survivors(case):
+    """Return the kinds of the remedies that survive the replay of a case."""
+    return [remedy.kind for remedy in case.report.incident.remedies if remedy.survives]
+
+
+def passing_variants(case, folder):
+    """Return the variants of a case's scenario, after checking that each of them passes in the model."""
+    text = case.as_scenario()
+    for plan in build_all(folder / "case.scenario.yaml", text=text):
+        assert {verdict.status.value for verdict in predict(plan).outcome.verdicts} == {"passed"}
+    return yaml.safe_load(text)["variants"]

@@ -4,16 +4,23 @@ import json
 
 import multicast_harness as mcast
 import pytest
-import yaml
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.triggers import Trigger, TriggerKind
-from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.workflows.case.incident import experiment, replay
 from multicast_harness._internal.workflows.case.regression import NoScenarioError
 from multicast_harness._internal.workflows.case.run import CaseInterrupt
 
-from tests.past_incidents import NODES, START, carrier, isolation, link_outage, write_blocked_flap, write_site
+from tests.past_incidents import (
+    NODES,
+    START,
+    carrier,
+    isolation,
+    link_outage,
+    passing_variants,
+    survivors,
+    write_blocked_flap,
+    write_site,
+)
 
 pytestmark = pytest.mark.slow
 START_S = START.timestamp()
@@ -22,18 +29,6 @@ FENCING = ("app1", 9, "pacemaker-schedulerd[7]: warning: Scheduling node app2 fo
 
 def diagnose(folder):
     return mcast.diagnose_case(folder, lab=False)
-
-
-def survivors(case):
-    return [remedy.kind for remedy in case.report.incident.remedies if remedy.survives]
-
-
-def passing_variants(case, folder):
-    """Return the variants of a case's scenario, after checking that each of them passes in the model."""
-    text = case.as_scenario()
-    for plan in build_all(folder / "case.scenario.yaml", text=text):
-        assert {verdict.status.value for verdict in predict(plan).outcome.verdicts} == {"passed"}
-    return yaml.safe_load(text)["variants"]
 
 
 def give_trigger(monkeypatch, kind, start_s, end_s, device="app2", **fields):
@@ -58,12 +53,13 @@ def test_flap_is_the_trigger_and_missing_portfast_is_the_weakness(tmp_path):
     assert " spanning-tree portfast" in case.change.switch_commands("cedar").commands
 
 
-def test_flap_that_is_too_short_for_the_outage_is_replayed_as_a_hypothesis(tmp_path):
+def test_hypothesis_does_not_replace_a_flap_that_is_too_short_for_the_outage(tmp_path):
     case = diagnose(write_site(tmp_path, carrier("app2", 0, 1) + isolation(34)))
     incident = case.report.incident
-    assert (incident.status, incident.trigger.kind) == ("predicted", "carrier-loss")
-    assert {step.origin for step in incident.steps} == {"inferred"}
-    assert case.replay.fix is None
+    assert (incident.status, incident.trigger.kind) == ("different", "carrier-loss")
+    assert {step.origin for step in incident.steps} == {"logged"}
+    assert (incident.remedies, case.replay.fix, case.replay.precaution) == ((), None, None)
+    assert case.replay.ends_search
 
 
 def test_hung_adapter_is_replayed_as_a_silent_link(tmp_path):

@@ -56,6 +56,8 @@ def is_provided(case: FactIndex, item: Provided) -> bool:
         incidents = case.timeline.current
         has_ended = bool(incidents) and not any(incident.ongoing for incident in incidents)
         return has_ended and is_whole_now(case.facts, case.traffic)
+    if item is Provided.SINGLE_LINK_TRANSPORT:
+        return case.traffic.transport in {"udp", "udpu"}
     if item is Provided.SECOND_LINK:
         numbers = {str(link.number) for link in case.traffic.links}
         return len(numbers) > 1 or len({link.link for link in case.all(ClusterLink) if link.link}) > 1

@@ -24,6 +24,8 @@ class Provided(Enum):
     ARCHIVES = auto()
     """The archives of ``mcast collect`` from all nodes."""
     SECOND_LINK = auto()
+    SINGLE_LINK_TRANSPORT = auto()
+    """The udp or udpu transport, with which corosync 3 rejects a second link."""
     RECOVERY = auto()
     """A working path: the incidents have ended, and the status shows the whole cluster."""
 

@@ -105,6 +105,8 @@ DEFINITIONS = (
     triggers.ADDRESS_REMOVED,
     triggers.CARRIER_LOST,
     triggers.BULK_TRANSFER,
+    triggers.QUERIER_ABSENT,
+    triggers.REBOOTS_OVERLAPPED,
     hosts.ADAPTER_HANG,
     ports.SWITCH_OUTAGE,
     ports.PORT_BLOCKS_AFTER_LINK_UP,

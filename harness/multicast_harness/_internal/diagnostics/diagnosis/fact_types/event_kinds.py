@@ -123,6 +123,7 @@ VRRP_LOSSES = frozenset(
 """The events that report the failure of an interface, script, file or process tracked by keepalived."""
 
 # The details that distinguish events of the same kind.
+NETWORKING_OFF = "nmcli networking off"
 DHCP_FAILED = "NetworkManager received no DHCP lease"
 LEASE_LOST = "the DHCP lease ended"
 UNLOADING = "unloading"

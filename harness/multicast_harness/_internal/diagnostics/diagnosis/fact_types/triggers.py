@@ -24,6 +24,10 @@ class TriggerKind(StrEnum):
     """The corosync process of a node, or the whole node, was not scheduled."""
     NODE_RESTART = "node-restart"
     """A node crashed or rebooted before it lost any link, so fencing did not cause the restart."""
+    REBOOT = "reboot"
+    """A node, its corosync or the qnetd host was shut down cleanly."""
+    QUORUM_SERVER_LOSS = "quorum-server-loss"
+    """The nodes logged that the qnetd host was unreachable, and no log shows why."""
     BULK_TRANSFER = "bulk-transfer"
     """A backup, migration or replication sent data from a node."""
 
@@ -55,5 +59,7 @@ class Trigger:
     end_s: float | None = None
     at: tuple[Place, ...] = ()
     fit: Fit = Fit.CLOSE
+    is_host_wide: bool = False
+    """Whether the event affected all interfaces of the node, although the log line names one."""
     events: tuple[LogEvent, ...] = ()
     """The events in a host's log that show the start and the end."""

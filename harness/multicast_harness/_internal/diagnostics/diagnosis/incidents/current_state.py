@@ -114,7 +114,19 @@ def without_past_incidents(timeline: Timeline, facts: Sequence[Fact], traffic: T
         for incident in timeline.current
         if incident.ongoing or incident.end_s is None or incident.end_s >= limit_s
     )
-    return replace(timeline, current=current)
+    return replace(timeline, current=tuple(entry for entry in current if not _is_superseded(entry, current)))
+
+
+def _is_superseded(incident: Incident, current: Sequence[Incident]) -> bool:
+    """Return whether the nodes of an incident had all returned before only other nodes failed for good."""
+    failures = [other for other in current if other.ongoing and _has_departures(other)]
+    if incident.ongoing or not failures or not incident.outages:
+        return False
+    for failure in failures:
+        is_later = (failure.start_s or 0) > (incident.end_s or 0)
+        if not is_later or not set(failure.nodes).isdisjoint(incident.nodes):
+            return False
+    return True
 
 
 def _has_departures(incident: Incident) -> bool:

@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import NETWORKING_OFF
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import EventKind, LogEvent
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.triggers import TriggerKind
 from multicast_harness._internal.diagnostics.diagnosis.incidents.context import find_activities
@@ -128,4 +129,7 @@ def _is_ended_by(episode: Episode, event: LogEvent) -> bool:
         if event.kind is K.NETWORK_STARTED:  # NetworkManager activated the interface again.
             return bool(event.interface)
         return event.kind is K.ADDRESS_ADDED and episode.address in {"", event.detail}
-    return _ENDS[event.kind] is episode.kind and event.detail == start.detail
+    is_same_program = event.detail == start.detail or (
+        start.detail == NETWORKING_OFF and bool(event.interface)
+    )
+    return _ENDS[event.kind] is episode.kind and is_same_program

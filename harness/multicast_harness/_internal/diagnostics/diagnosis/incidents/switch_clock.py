@@ -179,6 +179,12 @@ def fits_restart(switch: SwitchEvidence, incident: Incident) -> bool:
     return any(port.is_affected(incident) for port in switch.ports)
 
 
+def zone_offset(difference_s: float, within_s: float) -> float:
+    """Return the time zone offset that is within ``within_s`` of a difference, or 0 if there is none."""
+    offset_s = round(difference_s / _ZONE_STEP_S) * _ZONE_STEP_S
+    return offset_s if abs(offset_s) <= _MAX_ZONE_S and abs(difference_s - offset_s) <= within_s else 0.0
+
+
 def align_log(case: FactIndex, switch: SwitchEvidence, incident: Incident) -> list[Alignment]:
     """Align the dated events of a switch with an incident. Return one result for each of its clocks.
 

@@ -248,7 +248,7 @@ def _port_outages(
         return
     # A later outage caused no failure of a corosync link in this incident.
     last_s = max([onset_time(incident), *(outage.start_s or 0 for outage in incident.outages)]) + TOLERANCE_S
-    for outage in _pair_events(port, [pair for pair in events if pair[0] >= onsets[0]]):
+    for outage in pair_port_events(port, [pair for pair in events if pair[0] >= onsets[0]]):
         if outage.start_s <= last_s and not _is_caused_by_node(case, incident, outage):
             yield outage
 
@@ -268,7 +268,8 @@ def _is_caused_by_node(case: FactIndex, incident: Incident, outage: PortOutage) 
     return False
 
 
-def _pair_events(port: UsedPort, events: Sequence[tuple[float, SwitchEvent]]) -> Iterator[PortOutage]:
+def pair_port_events(port: UsedPort, events: Sequence[tuple[float, SwitchEvent]]) -> Iterator[PortOutage]:
+    """Yield the outages that the timed state changes of one port show."""
     failure: SwitchEvent | None = None
     start_s = 0.0
     for time_s, event in events:

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
+from itertools import pairwise
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import (
     HOST_EVENTS,
@@ -20,7 +22,7 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import (
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import MAX_KNET_OVERHEAD
 from multicast_harness._internal.diagnostics.diagnosis.incidents.exits import AFTER_ERROR, mark_error_exits
 from multicast_harness._internal.diagnostics.diagnosis.incidents.merge import MergedLogs, merge_logs
-from multicast_harness._internal.diagnostics.diagnosis.incidents.scope import NO_EFFECT, localise
+from multicast_harness._internal.diagnostics.diagnosis.incidents.scope import NO_EFFECT, departures, localise
 from multicast_harness._internal.diagnostics.diagnosis.incidents.text import format_duration, name_nodes
 from multicast_harness._internal.diagnostics.diagnosis.incidents.tracker import Tracker
 from multicast_harness._internal.diagnostics.diagnosis.incidents.types import (
@@ -33,6 +35,8 @@ from multicast_harness._internal.diagnostics.diagnosis.incidents.types import (
 K = EventKind
 _QUIET_S = 120.0
 """The fault-free interval after which the next fault starts a new incident."""
+_STABLE_S = 10.0
+"""The fault-free interval after which a cluster that has regained all links and members has recovered."""
 _RECENT_S = 3600.0
 """Incidents up to this long before the latest incident are diagnosed together with it."""
 _BEFORE_S, _AFTER_S = 60.0, 20.0
@@ -68,6 +72,25 @@ class _Group:
     last_fault_s: float
     outages: list[LinkOutage] = field(default_factory=list)
     pending: set[tuple[object, ...]] = field(default_factory=set)
+    relapses_s: list[float] = field(default_factory=list)
+    """The time of each fault that follows a complete recovery."""
+
+    def has_recovered(self, time_s: float) -> bool:
+        """Return whether all failures have ended by a time, and the cluster has been stable since."""
+        if self.pending or not self.events or time_s - self.last_fault_s < _STABLE_S:
+            return False
+        return all(outage.ended and (outage.end_s or 0) <= time_s for outage in self.outages)
+
+    def between(self, start_s: float, end_s: float) -> _Group:
+        """Return the part from one time until just before another. Only the last part can be pending."""
+        events = [event for event in self.events if start_s <= _time(event) < end_s]
+        faults = [event for event in events if classify_event(event) == "fault"]
+        return _Group(
+            events=events,
+            last_fault_s=min(self.last_fault_s, max(event.last_s or 0 for event in faults)),
+            outages=[outage for outage in self.outages if start_s <= (outage.start_s or 0) < end_s],
+            pending=self.pending if math.isinf(end_s) else set(),
+        )
 
 
 @lru_cache(maxsize=1)
@@ -118,7 +141,7 @@ def _analyse(
     """Return the incidents of either the dated or the undated events."""
     tracker = Tracker(mark_error_exits(events), logs)
     outages = {outage.begin: tracker.to_outage(outage) for outage in tracker.outages}
-    groups = _Grouper(tracker, outages).groups
+    groups = [part for group in _Grouper(tracker, outages).groups for part in _split_at_recoveries(group)]
     host_events = [event for event in tracker.events if event.kind in HOST_EVENTS and not event.planned]
     related = _attach_host_events(groups, host_events, interfaces)
     incidents = [localise(_to_incident(group, logs), logs) for group in groups]
@@ -173,6 +196,8 @@ class _Grouper:
             if not self.groups or _time(event) - self.groups[-1].last_fault_s > _QUIET_S:
                 self.groups.append(_Group(events=[], last_fault_s=_time(event)))
             group = self.groups[-1]
+            if group.has_recovered(_time(event)):
+                group.relapses_s.append(_time(event))
             group.last_fault_s = max(group.last_fault_s, event.last_s or 0)
         group.events.append(event)
         for condition in _conditions(event):
@@ -208,6 +233,40 @@ class _Grouper:
                 group.pending.discard(condition)
                 groups.append(group)
         return groups
+
+
+def _split_at_recoveries(group: _Group) -> Iterator[_Group]:
+    """Yield the incidents of a group, which the recoveries between different failures separate."""
+    start_s = -math.inf
+    for relapse_s, next_s in pairwise((*group.relapses_s, math.inf)):
+        earlier = group.between(start_s, relapse_s)
+        if _is_separate(earlier, group.between(relapse_s, next_s)):
+            yield earlier
+            start_s = relapse_s
+    yield group if math.isinf(start_s) else group.between(start_s, math.inf)
+
+
+def _is_separate(earlier: _Group, later: _Group) -> bool:
+    """Return whether a failure after a recovery is a new one, rather than a repetition or an effect."""
+    before, after = _lost_pairs(earlier), _lost_pairs(later)
+    is_brief = all((outage.end_s or 0) - (outage.start_s or 0) <= _BLIP_S for outage in earlier.outages)
+    if not (before and after) or (is_brief and not any(event.left for event in earlier.events)):
+        return False
+    # A ring that loses multicast is whole from time to time, and loses other nodes in each round.
+    if not earlier.outages and any(e.kind in {K.RECEIVE_FAILED, K.RETRANSMIT} for e in earlier.events):
+        return False
+    victims = frozenset.intersection(*after)
+    if any(event.kind is K.FENCING and event.peer in victims for event in earlier.events):
+        return False  # A node can rejoin before the fencing takes effect.
+    persists = bool(later.pending) or not all(outage.ended for outage in later.outages)
+    return persists or not (before == after or victims.intersection(*before))
+
+
+def _lost_pairs(group: _Group) -> set[frozenset[str]]:
+    """Return the pairs of nodes that lost a link, or else their common membership."""
+    pairs = {frozenset((outage.node, outage.peer)) for outage in group.outages if outage.peer}
+    faults = [event for event in group.events if not event.planned]
+    return pairs or {frozenset((event.where, name)) for event, name in departures(faults)}
 
 
 def _conditions(event: LogEvent) -> Iterator[tuple[object, ...]]:

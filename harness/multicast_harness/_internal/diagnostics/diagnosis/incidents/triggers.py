@@ -12,6 +12,7 @@ from dataclasses import replace
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import (
     HOST_EVENTS,
+    NETWORKING_OFF,
     NO_ACTIVE_MEMBER,
 )
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import Interface
@@ -20,6 +21,8 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.triggers impor
 from multicast_harness._internal.diagnostics.diagnosis.incidents.context import first_failure, onset_time
 from multicast_harness._internal.diagnostics.diagnosis.incidents.episodes import Episode, find_episodes
 from multicast_harness._internal.diagnostics.diagnosis.incidents.inputs import cluster_interfaces
+from multicast_harness._internal.diagnostics.diagnosis.incidents.querier_absence import find_querier_absence
+from multicast_harness._internal.diagnostics.diagnosis.incidents.reboots import find_vote_shortage
 from multicast_harness._internal.diagnostics.diagnosis.incidents.scope import (
     is_deliberate_fencing,
     pause_duration_s,
@@ -69,6 +72,16 @@ def find_triggers(index: FactIndex, incident: Incident) -> tuple[Trigger, ...]:
     """Return the triggers of an incident, the most likely trigger first."""
     if is_deliberate_fencing(incident):
         return ()
+    if (shortage := find_vote_shortage(index, incident)) is not None:
+        return shortage.absences
+    triggers = _direct_triggers(index, incident)
+    if (absence := find_querier_absence(index, incident)) is None:
+        return triggers
+    return (absence.trigger, *(other for other in triggers if other.device != absence.trigger.device))
+
+
+def _direct_triggers(index: FactIndex, incident: Incident) -> tuple[Trigger, ...]:
+    """Return the triggers whose effect corosync notices within seconds."""
     if incident.scope is Scope.PAUSE:
         return tuple(_pauses(incident))
     if incident.scope is Scope.CRASH:
@@ -86,6 +99,10 @@ def find_triggers(index: FactIndex, incident: Incident) -> tuple[Trigger, ...]:
         has_rival |= is_early and event.where in incident.nodes and event.kind in _HOST_FAULTS
     for transfer in grader.transfers():
         triggers.append(replace(transfer, fit=Fit.WEAK) if has_rival else transfer)
+    # A pause that explains only some of the losses is still a part of the incident.
+    for pause in _pauses(incident):
+        is_at_onset = (pause.start_s or 0) - _CLOCK_S <= onset_s <= (pause.end_s or 0) + _CLOCK_S
+        triggers.append(replace(pause, fit=Fit.PLAUSIBLE if is_at_onset else Fit.WEAK))
     return tuple(sorted(triggers, key=lambda trigger: -trigger.fit))
 
 
@@ -116,7 +133,9 @@ def _with_events(trigger: Trigger, *events: LogEvent | None) -> Trigger:
 def _pauses(incident: Incident) -> Iterator[Trigger]:
     # Corosync logs a pause when it ends, in two messages.
     ends_s: dict[str, float] = {}
-    pauses = [event for event in incident.events if event.kind is K.PAUSE and event.where in incident.nodes]
+    pauses = [event for event in incident.events if event.kind is K.PAUSE and not event.planned]
+    if all(event.where not in incident.nodes for event in pauses):
+        return
     for event in sorted(pauses, key=lambda event: (round(event.time_s or 0), -pause_duration_s(event))):
         if event.where in ends_s and (event.time_s or 0) - ends_s[event.where] <= _CLOCK_S:
             continue
@@ -175,8 +194,28 @@ class _Grader:
             trigger = _to_trigger(episode, fit)
             if episode.kind is TriggerKind.ADAPTER_HANG:
                 trigger = replace(trigger, start_s=None)  # The driver logs a hang only after a timeout.
+            elif episode.kind is TriggerKind.NETWORK_RESTART and self._affects_whole_host(episode):
+                trigger = replace(trigger, is_host_wide=True)
             triggers.append(trigger)
         return triggers
+
+    def _affects_whole_host(self, restart: Episode) -> bool:
+        """Return whether a network manager stopped more than one interface and the devices below it."""
+        if not restart.start.interface or restart.start.detail == NETWORKING_OFF:
+            return True
+        node, traffic = restart.start.where, self._index.traffic
+        stack = {restart.start.interface}
+        for link in traffic.links:
+            used = dict(cluster_interfaces(self._index.facts, traffic, (link.number,))).get(node, frozenset())
+            if restart.start.interface in used:
+                stack |= used
+        for other in self._episodes:
+            is_concurrent = other.start.where == node and abs(other.start_s - restart.start_s) <= _DETECTION_S
+            # The line of sudo does not name the interface of an ifdown.
+            is_elsewhere = other.start.interface not in stack and other.start.detail != "ifdown"
+            if other.kind is restart.kind and is_concurrent and is_elsewhere:
+                return True
+        return False
 
     def _may_precede_onset(self, episode: Episode) -> bool:
         delay_s = _DETECTION_S if episode.kind is TriggerKind.ADAPTER_HANG else _CLOCK_S

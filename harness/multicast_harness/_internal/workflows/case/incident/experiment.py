@@ -9,6 +9,7 @@ import tempfile
 from collections.abc import Iterable
 from contextlib import closing, suppress
 from dataclasses import replace
+from itertools import islice
 from pathlib import Path
 
 from multicast_harness._internal.analysis.verdicts.phrases import listed
@@ -22,9 +23,12 @@ from multicast_harness._internal.workflows.case.incident.outcome import (
     TIMESTAMP_S,
     IncidentOutcome,
     ReplayClock,
-    find_differences,
     on_clock,
-    tolerance_s,
+)
+from multicast_harness._internal.workflows.case.incident.patterns import (
+    describe_difference,
+    logged_pattern,
+    replayed_pattern,
 )
 from multicast_harness._internal.workflows.case.incident.remedies import (
     RemedyTrial,
@@ -44,6 +48,8 @@ from multicast_harness._internal.workflows.replica.budget import DEFAULT_S, Budg
 from multicast_harness._internal.workflows.replica.scenario_runs import ScenarioRuns
 from multicast_harness._internal.workflows.trial import OnProgress, TimedBatch
 
+_MAX_SCRIPTS = 12
+"""Bounds the search by its work rather than by time, so that every host gets the same result."""
 _MAX_CORRECTIONS = 2
 _HEAD_START = "15s"
 
@@ -64,8 +70,8 @@ class ReplayExperiment:
         self._clock = clock
         self._batch = batch
         self._on_progress = on_progress
-        self._budget: Budget | None = None
-        self.tolerance_s = tolerance_s(network.cluster)
+        self._pattern = logged_pattern(self._logged, network)
+        self.tolerance_s = self._pattern.tolerance_s
         self.fault: ReplayRun | None = None
         """The run that is closest to the logs. A run in a lab replaces the prediction."""
         self.remedies: list[RemedyTrial] = []
@@ -88,16 +94,18 @@ class ReplayExperiment:
 
     def differences(self, run: ReplayRun) -> list[str]:
         """Return the differences between a run and the logs."""
-        return list(find_differences(self._logged, run.outcome, self.tolerance_s))
+        logged = self._pattern
+        replayed = replayed_pattern(run.outcome, logged, self._network.cluster)
+        return [describe_difference(key, logged, replayed) for key in logged.differences(replayed)]
 
-    def screen(self, scripts: Iterable[Script]) -> bool:
+    def screen(self, scripts: Iterable[Script]) -> None:
         """Predict scripts until one matches, and then its remedies. Raises TimeLimitError, HarnessError.
 
-        Return whether a script matches. The run of an earlier call is replaced only by a match.
+        The run of an earlier call is replaced only by a match.
         """
         self._batch.activity = "replaying the incident in the model"
         needs_match = self.fault is not None
-        for script in scripts:
+        for script in islice(scripts, _MAX_SCRIPTS):
             try:
                 run = self._predict(ReplaySetup(network=self._network, script=script, clock=self._clock))
             except ScenarioError as error:
@@ -109,8 +117,7 @@ class ReplayExperiment:
                 self.fault = run
             if self.is_match:
                 self._screen_remedies(run)
-                return True
-        return False
+                return
 
     def _predict(self, setup: ReplaySetup) -> ReplayRun:
         """Predict a setup, after fitting its inferred parts to the logs."""
@@ -156,11 +163,10 @@ class ReplayExperiment:
         """Run the best script and the chosen remedy in a lab. Raises OutOfTimeError and HarnessError."""
         assert self.fault is not None
         backend = backends.default_for_replicas()
-        if self._budget is None:
-            self._budget = Budget(DEFAULT_S[backend == backends.VIRTUAL] if within_s is None else within_s)
+        budget = Budget(DEFAULT_S[backend == backends.VIRTUAL] if within_s is None else within_s)
         with (
             tempfile.TemporaryDirectory(prefix="mcast-replay-") as folder,
-            closing(ScenarioRuns(backend, Path(folder), self._budget)) as lab,
+            closing(ScenarioRuns(backend, Path(folder), budget)) as lab,
         ):
             self._on_progress("replaying the incident in a lab")
             was_match = self.is_match

@@ -15,7 +15,7 @@ from multicast_harness._internal.workflows.audit.failures import Wire
 from multicast_harness._internal.workflows.audit.model import Failure, FailureKind
 from multicast_harness._internal.workflows.audit.returns import recovery_steps
 from multicast_harness._internal.workflows.case.incident.network import ReplayNetwork
-from multicast_harness._internal.workflows.case.incident.outcome import IncidentOutcome
+from multicast_harness._internal.workflows.case.incident.outcome import TIMESTAMP_S, IncidentOutcome
 from multicast_harness._internal.workflows.case.incident.script import (
     LOGGED,
     MIN_LENGTH_S,
@@ -44,6 +44,12 @@ _TEXTS = {
     ),
     T.PAUSE: ("corosync on {device} was not scheduled", "{device} is paused", "{device} resumes"),
     T.NODE_RESTART: ("{device} went down without a shutdown", "{device} crashes", "{device} boots"),
+    T.REBOOT: ("{device} was shut down", "{device} shuts down", "{device} starts again"),
+    T.QUORUM_SERVER_LOSS: (
+        "the qnetd host was unreachable",
+        "the qnetd host becomes unreachable",
+        "the qnetd host is reachable again",
+    ),
     T.BULK_TRANSFER: (
         "{device} ran a bulk transfer",
         "a transfer from {device} starts",
@@ -51,7 +57,8 @@ _TEXTS = {
     ),
 }
 """For each kind: the description of the trigger, of its first step and of its last step."""
-_INDIRECT = frozenset(TriggerKind) - {T.CARRIER_LOSS, T.PAUSE}
+_INTERFACE_TEXTS = ("{place} was deactivated", "{place} stops working", "{place} works again")
+_INDIRECT = frozenset(TriggerKind) - {T.CARRIER_LOSS, T.PAUSE, T.REBOOT, T.QUORUM_SERVER_LOSS}
 """The triggers whose effect can begin later and end at another time than their log messages."""
 _READINGS = 4
 """The maximum number of places or mechanisms that are tried for one trigger."""
@@ -64,7 +71,7 @@ def describe_trigger(trigger: Trigger) -> IncidentFactor:
         text += " or disabled its ports"
     if trigger.start_s is not None and trigger.end_s is not None:
         length = format_duration(trigger.end_s - trigger.start_s)
-        is_event = trigger.kind in {T.SWITCH_RESTART, T.NETWORK_RESTART}
+        is_event = trigger.kind in {T.SWITCH_RESTART, T.NETWORK_RESTART} and not _is_one_interface(trigger)
         text += f", which took {length}" if is_event else f" for {length}"
     return IncidentFactor(
         kind=trigger.kind.value,
@@ -75,19 +82,28 @@ def describe_trigger(trigger: Trigger) -> IncidentFactor:
     )
 
 
+def _is_one_interface(trigger: Trigger) -> bool:
+    return trigger.kind is T.NETWORK_RESTART and bool(trigger.interface) and not trigger.is_host_wide
+
+
 def _texts(trigger: Trigger) -> list[str]:
     values = {
         "device": trigger.device,
         "place": f"{trigger.interface or 'an interface'} on {trigger.device}",
         "address": f"the address {trigger.address}" if trigger.address else "an address",
     }
-    return [replace_unprintable(text.format(**values)) for text in _TEXTS[trigger.kind]]
+    texts = _INTERFACE_TEXTS if _is_one_interface(trigger) else _TEXTS[trigger.kind]
+    return [replace_unprintable(text.format(**values)) for text in texts]
 
 
 class Explanations:
-    """Writes the scripts that may reproduce a logged outcome, starting with the most likely script."""
+    """Writes the scripts that may reproduce a logged outcome, starting with the most likely script.
 
-    def __init__(self, network: ReplayNetwork, logged: IncidentOutcome) -> None:
+    Every script also contains the ``absences``, which are the planned shutdowns during the incident.
+    """
+
+    def __init__(self, network: ReplayNetwork, logged: IncidentOutcome, absences: Sequence[Trigger]) -> None:
+        self._absences = absences
         self._network = network
         self._logged = logged
         token_s = network.cluster.token_s
@@ -98,12 +114,18 @@ class Explanations:
     def of_triggers(self, triggers: Sequence[Trigger]) -> Iterator[Script]:
         """Yield the scripts for the triggers of each kind, and then for all triggers together."""
         groups: dict[TriggerKind, list[Trigger]] = {}
-        for trigger in filter(self._is_testable, triggers):
+        testable = list(filter(self._is_testable, triggers))
+        # A coincidence must not stand in for a likely trigger that the network lacks.
+        if triggers and triggers[0].fit > Fit.WEAK and all(trigger.fit is Fit.WEAK for trigger in testable):
+            return
+        for trigger in testable:
             groups.setdefault(trigger.kind, []).append(trigger)
         for group in groups.values():
             yield from self._scripts(group)
         if len(groups) > 1:
             yield from self._scripts(list(chain.from_iterable(groups.values())))
+        if self._logged.multicast_loss is not None:
+            return  # The effect follows minutes later, so it does not show the times of the trigger.
         for kind, group in groups.items():
             if kind in _INDIRECT and group[0].fit > Fit.WEAK:
                 for script in self._scripts([replace(group[0], start_s=None, end_s=None)]):
@@ -125,13 +147,20 @@ class Explanations:
         for number in range(count):
             # A trigger with fewer readings repeats its last one.
             episodes = [readings[min(number, len(readings) - 1)] for readings in readings_by_trigger]
-            yield Script(trigger=describe_trigger(triggers[0]), episodes=tuple(episodes))
+            yield self._script(describe_trigger(triggers[0]), episodes)
+
+    def _script(self, trigger: IncidentFactor, episodes: Sequence[Episode]) -> Script:
+        planned = [episode for absence in self._absences for episode in self._readings(absence)]
+        return Script(trigger=trigger, episodes=(*episodes, *(e for e in planned if e not in episodes)))
 
     def _readings(self, trigger: Trigger) -> list[Episode]:
         """Return the faults that a trigger can stand for. There are none if the network lacks its place."""
         network = self._network
         if node := network.node(trigger.device):
             return list(self._on_node(trigger, node))
+        if trigger.kind in {T.REBOOT, T.QUORUM_SERVER_LOSS}:
+            server = network.inventory.qnetd
+            return [self._shutdown(trigger, FailureKind.QUORUM_DEVICE, server)] if server else []
         switch = network.switch(trigger.device)
         if switch and trigger.kind is T.SWITCH_RESTART:
             return [self._episode(trigger, self._device_failure(FailureKind.SWITCH, switch))]
@@ -147,6 +176,12 @@ class Explanations:
                 yield from self._on_wires(trigger, wires, keeps_carrier=trigger.kind is T.ADAPTER_HANG)
             case T.NODE_RESTART:
                 yield self._episode(trigger, self._device_failure(FailureKind.NODE, node))
+            case T.REBOOT:
+                yield self._shutdown(trigger, FailureKind.NODE, node)
+            case T.NETWORK_RESTART if _is_one_interface(trigger):
+                wires = network.interface_wires(node, trigger.interface, self._lost_links(node))
+                for keeps_carrier in (True, False):
+                    yield from self._on_wires(trigger, wires, keeps_carrier=keeps_carrier)
             case T.NETWORK_RESTART:
                 # Whether the switch sees the links go down depends on the network manager and the driver.
                 for keeps_carrier in (False, True):
@@ -166,9 +201,31 @@ class Explanations:
                     recovery=({"resume": node},),
                     blocking_ports=(),
                 )
-                yield self._episode(trigger, pause)
+                episode = self._episode(trigger, pause)
+                yield from (
+                    replace(episode, excess_s=excess_s) for excess_s in self._excesses_s(episode, node)
+                )
             case T.BULK_TRANSFER:
                 yield from self._transfers(trigger, node)
+
+    def _excesses_s(self, pause: Episode, node: str) -> tuple[float, ...]:
+        """Return the times by which a logged pause may exceed the real one, the most likely time first.
+
+        Corosync measures a pause from the last run of a timer, whose period is a third of the token timeout.
+        A pause that the ring survived is first taken to be short, and any other pause to be long.
+        """
+        longest_s = self._network.cluster.token_s / 3 + TIMESTAMP_S / 2
+        until_s = pause.end.time_s + self._network.cluster.token_s
+        for loss, span in self._logged.losses.items():
+            is_concurrent = span.start_s <= until_s and pause.start.time_s <= (span.end_s or span.start_s)
+            if loss.link is None and node in loss.nodes and is_concurrent:
+                return 0.0, longest_s / 2, longest_s
+        return longest_s, longest_s / 2, 0.0
+
+    def _shutdown(self, trigger: Trigger, kind: FailureKind, host: str) -> Episode:
+        crash = self._device_failure(kind, host)
+        steps = tuple({"shutdown": host} if "crash" in step else step for step in crash.steps)
+        return self._episode(trigger, replace(crash, steps=steps))
 
     def _lost_links(self, node: str) -> list[int]:
         known = self._network.endpoints(node)
@@ -191,7 +248,7 @@ class Explanations:
         """Yield a transfer through each place at which congestion can separate the nodes as in the logs."""
         # The transfer runs between two nodes that lost each other, and starts at ``node`` if possible.
         loss = min(self._logged.losses, key=lambda loss: node not in loss.nodes)
-        sender, receiver = sorted(loss.nodes)
+        sender, receiver = loss.nodes
         if receiver == node:
             sender, receiver = receiver, sender
         for name, wires in self._places():
@@ -203,6 +260,8 @@ class Explanations:
     def _episode(self, trigger: Trigger, failure: Failure) -> Episode:
         _, start_text, end_text = _texts(trigger)
         start = Instant(time_s=self._onset_s, text=start_text)
+        if self._logged.multicast_loss is not None and trigger.kind is T.SWITCH_RESTART:
+            start = replace(start, time_s=self._logged.start_s - self._network.membership_s)
         if trigger.start_s is not None:
             location = str(trigger.at[0]) if trigger.at else ""
             start = Instant(time_s=trigger.start_s, text=start_text, is_logged=True, location=location)
@@ -216,7 +275,7 @@ class Explanations:
 
     def _suspects(self) -> list[str]:
         """Return the nodes that all losses have in common."""
-        losses = self._logged.losses
+        losses = [loss for loss in self._logged.losses if self._logged.rebooted.isdisjoint(loss.nodes)]
         return [node for node in self._network.cluster.hosts if all(node in loss.nodes for loss in losses)]
 
     def _places(self) -> Iterator[tuple[str, list[Wire]]]:
@@ -248,7 +307,7 @@ class Explanations:
             )
             device = hypothesis.hosts[0] if len(hypothesis.hosts) == 1 else ""
             trigger = IncidentFactor(kind=hypothesis.kind.value, device=device, text=hypothesis.text)
-            yield Script(trigger=trigger, episodes=(episode,))
+            yield self._script(trigger, [episode])
 
     def _located_hypotheses(self) -> Iterator[tuple[Hypothesis, list[Wire]]]:
         """Yield the hypotheses for each suspect node and each trunk, with their physical links."""

@@ -49,6 +49,17 @@ class ReplayNetwork:
             return switches[0]  # The placeholder stands for every switch of the site.
         return match_device_name(logged_name, switches)
 
+    @property
+    def query_interval_s(self) -> float:
+        """The longest query interval of the network's queriers, or 0 if it has none."""
+        return max((querier.query_interval_s for querier in self.audited.queriers()), default=0.0)
+
+    @property
+    def membership_s(self) -> float:
+        """The longest time for which a switch keeps a membership without a report."""
+        configs = [config for switch in self.audited.plan.switches for _, config in switch.behaviour.items()]
+        return max((config.membership_interval_s for config in configs), default=0.0)
+
     def is_imported(self, switch: str) -> bool:
         """Return whether a switch is a real one, rather than a placeholder."""
         return switch in named_switches(self._site.devices)

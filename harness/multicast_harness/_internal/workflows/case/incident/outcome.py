@@ -1,47 +1,36 @@
-"""The effects of an incident according to the logs or to a run, and the differences between the two."""
+"""The effects of an incident according to the logs or to a run."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Container, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import pairwise
-from typing import NamedTuple
 
 from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import ClusterLink, Record
+from multicast_harness._internal.analysis.observations.model import ClusterLink, ClusterLost, Record
 from multicast_harness._internal.analysis.verdicts.availability import Availability
-from multicast_harness._internal.analysis.verdicts.phrases import listed
+from multicast_harness._internal.analysis.verdicts.fencing import assess_cluster
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import EventKind, LogEvent
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.triggers import Trigger
 from multicast_harness._internal.diagnostics.diagnosis.incidents.scope import departures, race_winners
 from multicast_harness._internal.diagnostics.diagnosis.incidents.tracker import HOST_RESET
 from multicast_harness._internal.diagnostics.diagnosis.incidents.types import Incident, Timeline
+from multicast_harness._internal.net.protocols.totem.effects import GatherReason
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.workflows.audit.model import Impact
 from multicast_harness._internal.workflows.case.incident.network import ReplayNetwork
 from multicast_harness._internal.workflows.case.incident.selection import FENCING_EVENTS
+from multicast_harness._internal.workflows.health.comparison import Aspect, Property, Span
 
 TIMESTAMP_S = 1.0
 """The resolution of the timestamps in a log."""
 _SIGNS_OF_LIFE = frozenset({EventKind.TOKEN_LOST, EventKind.PAUSE, EventKind.CARRIER_LOST})
 
 
-class PeerLoss(NamedTuple):
-    """The loss of a corosync link between two nodes. If ``link`` is None, they were in different rings."""
-
-    link: int | None
-    nodes: frozenset[str]
-
-    def __str__(self) -> str:
-        what = "the common membership of" if self.link is None else f"link {self.link} between"
-        return f"{what} {listed(sorted(self.nodes))}"
-
-
-class Span(NamedTuple):
-    """The time from the first loss to the last recovery. ``end_s`` is None if no recovery is known."""
-
-    start_s: float
-    end_s: float | None
+def _pair(nodes: Iterable[str], link: int | None = None) -> Property:
+    """Return a corosync link between two nodes or, if ``link`` is None, their common membership."""
+    return Property.of_pair(Aspect.PEERS if link is None else Aspect.LINK, nodes, link)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -50,26 +39,36 @@ class IncidentOutcome:
 
     ``witnesses`` are the nodes that report their losses. A node in ``at_risk`` may or may not be fenced.
     ``crashed`` holds the nodes that went down for another reason than fencing. ``fenced_s`` is the time of
-    the first logged fencing.
+    the first logged fencing. ``rebooted`` holds the nodes that were shut down on purpose. ``multicast_loss``
+    is the period in which the ring missed messages although the token arrived.
     """
 
-    losses: Mapping[PeerLoss, Span]
+    losses: Mapping[Property, Span]
     witnesses: frozenset[str]
     without_quorum: frozenset[str]
     fenced: frozenset[str]
     crashed: frozenset[str]
     at_risk: frozenset[str] = frozenset()
     fenced_s: float = math.inf
+    rebooted: frozenset[str] = frozenset()
+    multicast_loss: Span | None = None
 
     @property
     def start_s(self) -> float:
         """The time of the first loss."""
-        return min(span.start_s for span in self.losses.values())
+        return min(span.start_s for span in self.spans)
 
     @property
     def end_s(self) -> float | None:
         """The time of the last recovery, or None if no recovery is known."""
-        return max((span.end_s for span in self.losses.values() if span.end_s is not None), default=None)
+        return max((span.end_s for span in self.spans if span.end_s is not None), default=None)
+
+    @property
+    def spans(self) -> list[Span]:
+        """The periods of all losses, apart from those of a rebooted node if there are others."""
+        spans = [span for loss, span in self.losses.items() if self.rebooted.isdisjoint(loss.nodes)]
+        spans += filter(None, [self.multicast_loss])
+        return spans or list(self.losses.values())
 
     @property
     def has_links(self) -> bool:
@@ -81,8 +80,17 @@ class IncidentOutcome:
         return {loss.link for loss in self.losses if loss.link is not None and node in loss.nodes}
 
 
-def logged_outcome(incident: Incident, timeline: Timeline, network: ReplayNetwork) -> IncidentOutcome:
-    """Return the outcome in the logs, without the losses that the reset of a fenced node has caused."""
+def logged_outcome(
+    incident: Incident,
+    timeline: Timeline,
+    network: ReplayNetwork,
+    absences: Sequence[Trigger],
+    quorum_losses: Sequence[LogEvent],
+) -> IncidentOutcome:
+    """Return the outcome in the logs, without the losses that the reset of a fenced node has caused.
+
+    The events of an incident omit the planned ``absences`` and the ``quorum_losses`` that these caused.
+    """
     losses = _logged_link_losses(incident, network)
     witnesses = {network.node(outage.node) for outage in incident.outages}
     fenced_s: dict[str, float] = {}
@@ -103,6 +111,11 @@ def logged_outcome(incident: Incident, timeline: Timeline, network: ReplayNetwor
         elif event.kind is EventKind.MEMBERSHIP:
             _apply_membership(losses, event, event.time_s, lasting, network)
 
+    rebooted = _apply_reboots(losses, absences, network)
+    for event in quorum_losses:
+        if node := network.node(event.where):
+            without_quorum.add(node)
+            witnesses.add(node)
     starts = list(_unclean_starts(incident, timeline))
     restarted = {network.node(event.where) for event in starts}
     booted = {network.node(event.where) for event in starts if event.kind is not EventKind.STARTED}
@@ -118,11 +131,40 @@ def logged_outcome(incident: Incident, timeline: Timeline, network: ReplayNetwor
         # A node that has noticed nothing was down from the start, even if its peers have fenced it.
         crashed=frozenset(restarted - witnesses - {""}),
         fenced_s=min(fenced_s.values(), default=math.inf),
+        rebooted=rebooted,
+        multicast_loss=_logged_multicast_loss(incident, losses) if network.audited.uses_multicast else None,
     )
 
 
+def _apply_reboots(
+    losses: dict[Property, Span], absences: Sequence[Trigger], network: ReplayNetwork
+) -> frozenset[str]:
+    """Record the memberships that planned shutdowns have ended, and return the nodes that were shut down."""
+    rebooted = set()
+    for absence in absences:
+        node = network.node(absence.device)
+        if node and absence.start_s is not None:
+            rebooted.add(node)
+            for peer in network.cluster.hosts:
+                if peer != node:
+                    losses.setdefault(_pair((node, peer)), Span(absence.start_s, absence.end_s))
+    return frozenset(rebooted)
+
+
+def _logged_multicast_loss(incident: Incident, losses: Mapping[Property, Span]) -> Span | None:
+    if all(event.kind is not EventKind.RECEIVE_FAILED for event in incident.events):
+        return None
+    signs = {EventKind.RETRANSMIT, EventKind.RECEIVE_FAILED}
+    return _until_recovery(min(e.time_s or 0 for e in incident.events if e.kind in signs), losses)
+
+
+def _until_recovery(start_s: float, losses: Mapping[Property, Span]) -> Span:
+    ends_s = [span.end_s for span in losses.values() if span.end_s is not None]
+    return Span(start_s, max(ends_s, default=None))
+
+
 def _apply_membership(
-    losses: dict[PeerLoss, Span],
+    losses: dict[Property, Span],
     event: LogEvent,
     time_s: float,
     lasting: Container[tuple[LogEvent, str]],
@@ -133,9 +175,9 @@ def _apply_membership(
     for name in event.left:
         peer = network.node(name)
         if peer and (event, name) in lasting:
-            _lose(losses, PeerLoss(None, frozenset((node, peer))), time_s)
+            _lose(losses, _pair((node, peer)), time_s)
     for name in event.members or event.joined:
-        _recover(losses, PeerLoss(None, frozenset((node, network.node(name)))), time_s)
+        _recover(losses, _pair((node, network.node(name))), time_s)
 
 
 def _unclean_starts(incident: Incident, timeline: Timeline) -> Iterator[LogEvent]:
@@ -151,19 +193,19 @@ def _unclean_starts(incident: Incident, timeline: Timeline) -> Iterator[LogEvent
             yield event
 
 
-def _follows_fencing(loss: PeerLoss, span: Span, fenced_s: Mapping[str, float]) -> bool:
+def _follows_fencing(loss: Property, span: Span, fenced_s: Mapping[str, float]) -> bool:
     return any(fenced_s.get(node, math.inf) + TIMESTAMP_S < span.start_s for node in loss.nodes)
 
 
-def _logged_link_losses(incident: Incident, network: ReplayNetwork) -> dict[PeerLoss, Span]:
-    losses: dict[PeerLoss, Span] = {}
+def _logged_link_losses(incident: Incident, network: ReplayNetwork) -> dict[Property, Span]:
+    losses: dict[Property, Span] = {}
     for outage in incident.outages:
-        nodes = frozenset((network.node(outage.node), network.node(outage.peer)))
+        nodes = (network.node(outage.node), network.node(outage.peer))
         if outage.link is None or outage.start_s is None or "" in nodes:
             continue
-        _lose(losses, PeerLoss(outage.link, nodes), outage.start_s)
+        _lose(losses, _pair(nodes, outage.link), outage.start_s)
         if outage.end_s is not None:
-            _recover(losses, PeerLoss(outage.link, nodes), outage.end_s)
+            _recover(losses, _pair(nodes, outage.link), outage.end_s)
     return losses
 
 
@@ -171,11 +213,11 @@ def measured_outcome(
     history: History, records: Sequence[Record], cluster: PlanCorosync, impact: Impact, from_s: float
 ) -> IncidentOutcome:
     """Return the outcome of a run after ``from_s``, on the clock of the run."""
-    losses: dict[PeerLoss, Span] = {}
+    losses: dict[Property, Span] = {}
     for record in records:
         if isinstance(record, ClusterLink) and record.at_s >= from_s:
             update = _recover if record.up else _lose
-            update(losses, PeerLoss(record.link, frozenset((record.host, record.peer))), record.at_s)
+            update(losses, _pair((record.host, record.peer), record.link), record.at_s)
     availability = Availability(history, cluster)
     rings: list[tuple[float, str, tuple[str, ...]]] = []
     for node in cluster.hosts:
@@ -185,9 +227,15 @@ def measured_outcome(
     for formed_s, node, members in sorted(rings):
         for peer in cluster.hosts:
             update = _recover if peer in members else _lose
-            update(losses, PeerLoss(None, frozenset((node, peer))), formed_s)
+            update(losses, _pair((node, peer)), formed_s)
+    multicast_loss = None
+    reasons = (record.why for record in records if isinstance(record, ClusterLost) and record.at_s >= from_s)
+    if GatherReason.FAILED_TO_RECEIVE.value in reasons:
+        pauses = assess_cluster(history, cluster, since_s=from_s).pauses
+        multicast_loss = _until_recovery(min((pause.from_s for pause in pauses), default=from_s), losses)
     return IncidentOutcome(
         losses=losses,
+        multicast_loss=multicast_loss,
         witnesses=frozenset(cluster.hosts),
         without_quorum=frozenset(impact.without_quorum),
         fenced=frozenset(impact.fenced),
@@ -196,13 +244,13 @@ def measured_outcome(
     )
 
 
-def _lose(losses: dict[PeerLoss, Span], loss: PeerLoss, time_s: float) -> None:
+def _lose(losses: dict[Property, Span], loss: Property, time_s: float) -> None:
     known = losses.get(loss, Span(time_s, None))
     is_recovered = known.end_s is not None and known.end_s > time_s
     losses[loss] = Span(min(known.start_s, time_s), known.end_s if is_recovered else None)
 
 
-def _recover(losses: dict[PeerLoss, Span], loss: PeerLoss, time_s: float) -> None:
+def _recover(losses: dict[Property, Span], loss: Property, time_s: float) -> None:
     if (known := losses.get(loss)) is None:
         return
     # A later ring that still contains both nodes is not another recovery.
@@ -239,55 +287,10 @@ class ReplayClock:
 
 def on_clock(outcome: IncidentOutcome, convert: Callable[[float], float]) -> IncidentOutcome:
     """Return an outcome whose losses have converted times."""
-    losses = {}
-    for loss, span in outcome.losses.items():
-        losses[loss] = Span(convert(span.start_s), None if span.end_s is None else convert(span.end_s))
-    return replace(outcome, losses=losses)
 
+    def converted(span: Span) -> Span:
+        return Span(convert(span.start_s), None if span.end_s is None else convert(span.end_s))
 
-def tolerance_s(cluster: PlanCorosync) -> float:
-    """Return the time by which an event can differ between two runs of the same incident.
-
-    The loss and the recovery of a link each depend on the phase of the pings, which are a quarter of the
-    token timeout apart. The next ring also depends on the phase of the token. Both the trigger and its effect
-    have a rounded timestamp.
-    """
-    return cluster.token_s + 2 * TIMESTAMP_S
-
-
-def find_differences(logged: IncidentOutcome, replayed: IncidentOutcome, within_s: float) -> Iterator[str]:
-    """Yield the differences between the logs and a replay, whose times must be on the same clock."""
-    for loss, span in logged.losses.items():
-        other = replayed.losses.get(loss)
-        if other is None:
-            yield f"{loss} is lost only in the logs"
-        elif abs(other.start_s - span.start_s) > within_s:
-            yield f"{loss} is lost {_offset(other.start_s - span.start_s)}"
-        elif span.end_s is None or loss.nodes & logged.fenced:
-            continue  # A fenced node returns when it has booted, whenever the fault ends.
-        elif other.end_s is None:
-            yield f"{loss} returns only in the logs"
-        elif abs(other.end_s - span.end_s) > within_s:
-            yield f"{loss} returns {_offset(other.end_s - span.end_s)}"
-    for loss in replayed.losses:
-        is_visible = bool(loss.nodes & logged.witnesses) and (loss.link is None or logged.has_links)
-        if is_visible and loss not in logged.losses:
-            yield f"{loss} is lost only in the replay"
-    yield from _node_differences(logged, replayed)
-
-
-def _node_differences(logged: IncidentOutcome, replayed: IncidentOutcome) -> Iterator[str]:
-    for node in sorted(logged.crashed - replayed.crashed):
-        yield f"{node} goes down without a shutdown only in the logs"
-    # A run does not assess a node that has crashed, although the real cluster may fence it.
-    undecided = replayed.at_risk | replayed.crashed
-    for node in sorted(logged.without_quorum - replayed.without_quorum - undecided):
-        yield f"{node} loses quorum only in the logs"
-    for node in sorted(logged.fenced - replayed.fenced - undecided):
-        yield f"{node} is fenced only in the logs"
-    for node in sorted(replayed.fenced - logged.fenced):
-        yield f"{node} is fenced only in the replay"
-
-
-def _offset(offset_s: float) -> str:
-    return f"{abs(offset_s):.0f} s {'later' if offset_s > 0 else 'earlier'} in the replay"
+    losses = {loss: converted(span) for loss, span in outcome.losses.items()}
+    multicast_loss = None if outcome.multicast_loss is None else converted(outcome.multicast_loss)
+    return replace(outcome, losses=losses, multicast_loss=multicast_loss)

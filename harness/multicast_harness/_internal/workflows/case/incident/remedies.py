@@ -12,7 +12,7 @@ from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP
 from multicast_harness._internal.plan.types.fencing import FencingKind
 from multicast_harness._internal.reporting.case import IncidentFactor
-from multicast_harness._internal.workflows.audit.model import RemedyKind, Trial
+from multicast_harness._internal.workflows.audit.model import FailureKind, RemedyKind, Trial
 from multicast_harness._internal.workflows.audit.remedies import Adviser, Candidate
 from multicast_harness._internal.workflows.case.incident.network import ReplayNetwork
 from multicast_harness._internal.workflows.case.incident.outcome import IncidentOutcome
@@ -96,7 +96,11 @@ def list_remedies(
     ``imported`` has the guessed fencing policy, which limits the token timeout.
     """
     network, script = fault.setup.network, fault.setup.script
-    trial = Trial(failure=script.failure, impact=fault.impact)
+    failure = script.failure
+    if fault.outcome.multicast_loss is not None and fault.impact.began_s > network.audited.node_loss_s:
+        # The nodes stay connected, and lose multicast only when the snooping timers expire.
+        failure = replace(failure, kinds=(FailureKind.QUERIER,))
+    trial = Trial(failure=failure, impact=fault.impact)
     for candidate in Adviser(network.audited, network.inventory).candidates(trial):
         if candidate.edits:
             yield candidate, ""
@@ -109,8 +113,13 @@ def list_remedies(
         yield Candidate(kind=R.PRIORITY, text=text, edits=(edit,)), ""
     # A longer token only outlasts a fault, so it needs a known length. A reset can have cut the fault short.
     is_cut_short = bool(logged.fenced) and not all(episode.is_logged for episode in script.episodes)
-    if not (is_cut_short or script.has_transfer):
+    if not (is_cut_short or script.has_transfer) and _token_matters(fault):
         yield from _longer_tokens(fault, imported)
+
+
+def _token_matters(fault: ReplayRun) -> bool:
+    """Return whether a run lost members because the token timed out."""
+    return not fault.setup.script.is_planned and fault.outcome.multicast_loss is None
 
 
 def _with_firewall_rules(candidate: Candidate, network: ReplayNetwork) -> Iterator[Candidate]:
@@ -146,7 +155,10 @@ def _new_link(before: ReplayNetwork, after: ReplayNetwork) -> int:
 
 
 def _outage_s(fault: ReplayRun) -> float:
-    """Return the time from the first step of a run until the cluster has recovered."""
+    """Return the time from the first step until the recovery, or else the longest of several pauses."""
+    script = fault.setup.script
+    if script.is_pause and len(script.episodes) > 1:
+        return max(episode.end.time_s - episode.start.time_s for episode in script.episodes)
     start_s = fault.setup.clock.convert(fault.setup.script.start_s)
     return (fault.outcome.end_s or start_s) - start_s
 
@@ -167,7 +179,7 @@ def _longer_tokens(fault: ReplayRun, imported: ReplayNetwork) -> Iterator[tuple[
 def explain_token_limit(fault: ReplayRun, imported: ReplayNetwork) -> str:
     """Return the reason why no token timeout is as long as the outage of a run, or an empty string."""
     longest_s = max(permitted_tokens(imported.audited.plan, imported.cluster), default=None)
-    if longest_s is None or _outage_s(fault) <= longest_s:
+    if longest_s is None or _outage_s(fault) <= longest_s or not _token_matters(fault):
         return ""
     policy = imported.cluster.fencing
     harm = "each failure of a node would stall the cluster for over a minute"

@@ -7,7 +7,12 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import PROXMOX_HA, EventKind
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import LogEvent
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.triggers import Fit, Trigger
+from multicast_harness._internal.diagnostics.diagnosis.incidents.reboots import (
+    concurrent_absences,
+    find_vote_shortage,
+)
 from multicast_harness._internal.diagnostics.diagnosis.incidents.scope import is_deliberate_fencing
 from multicast_harness._internal.diagnostics.diagnosis.incidents.text import name_nodes
 from multicast_harness._internal.diagnostics.diagnosis.incidents.triggers import find_triggers
@@ -40,6 +45,8 @@ from multicast_harness._internal.workflows.trial import (
 from multicast_harness._internal.workflows.valid_draft import draft_site, valid_draft, with_profiles
 
 _PREDICTION = "This is a prediction, because {}."
+_TIME_FACTOR = 24
+"""The multiple of the model's time limit that ends a replay. The number of its runs is bounded separately."""
 
 
 class _NoReplayError(HarnessError):
@@ -66,22 +73,19 @@ def replay_incident(
     status, remark = None, ""
     try:
         _require_open_question(reading, incident, has_trigger=trigger is not None)
-        network, logged = _import_site(site, reading, incident, within_s)
-        clock = ReplayClock(_logged_times(logged, triggers), network.audited.observed_s)
-        experiment = ReplayExperiment(network, logged, clock, TimedBatch(within_s, on_progress), on_progress)
-        explanations = Explanations(network, logged)
-        uses_lab = lab_within_s != 0
-        defers_hypotheses = _screen(experiment, explanations, triggers, uses_lab=uses_lab)
-        if not uses_lab:
+        network, logged, absences = _import_incident(site, reading, incident, within_s)
+        clock = ReplayClock(_logged_times(logged, (*triggers, *absences)), network.audited.observed_s)
+        batch = TimedBatch(_TIME_FACTOR * within_s, on_progress)
+        experiment = ReplayExperiment(network, logged, clock, batch, on_progress)
+        _screen(experiment, Explanations(network, logged, absences), triggers)
+        if lab_within_s == 0:
             remark = _PREDICTION.format("labs are turned off")
         elif trigger is not None or experiment.is_match:
+            # Corosync can differ from the model near a timeout, so a logged trigger always gets a lab.
             unconfirmed = _PREDICTION.format("no lab has confirmed it")
             predicted = describe_experiment(experiment, site, reading.facts, unconfirmed)
             before_lab(_with_status(predicted, None, trigger))
             experiment.confirm(lab_within_s)
-            is_open = defers_hypotheses and not experiment.is_match
-            if is_open and experiment.screen(explanations.of_hypotheses()):
-                experiment.confirm(lab_within_s)
     except KeyboardInterrupt:
         status = ReplayStatus.INTERRUPTED
         remark = "The replay was interrupted, so its findings are incomplete."
@@ -103,21 +107,15 @@ def _has_likely_trigger(triggers: Sequence[Trigger]) -> bool:
     return bool(triggers) and triggers[0].fit > Fit.WEAK
 
 
-def _screen(
-    experiment: ReplayExperiment, explanations: Explanations, triggers: Sequence[Trigger], *, uses_lab: bool
-) -> bool:
-    """Find the best script in the model. Raises _NoReplayError if there is none.
-
-    Return whether the hypotheses are deferred until a lab has run the logged trigger.
-    """
+def _screen(experiment: ReplayExperiment, explanations: Explanations, triggers: Sequence[Trigger]) -> None:
+    """Find the best script in the model. Raises _NoReplayError if there is none."""
     experiment.screen(explanations.of_triggers(triggers))
     has_trigger = _has_likely_trigger(triggers)
-    # Corosync can differ from the model near a timeout, so a logged trigger first gets its run in a lab.
-    defers_hypotheses = uses_lab and has_trigger and experiment.fault is not None
-    if not (experiment.is_match or defers_hypotheses):
+    # A remedy that survives a hypothesis need not survive the logged trigger.
+    if not (experiment.is_match or has_trigger):
         experiment.screen(explanations.of_hypotheses())
     if experiment.fault is not None:
-        return defers_hypotheses
+        return
     if experiment.rejection:
         raise _NoReplayError(experiment.rejection)
     if has_trigger:
@@ -134,17 +132,20 @@ def _require_open_question(reading: Reading, incident: Incident, *, has_trigger:
 
 
 def _with_status(replay: Replay, status: ReplayStatus | None, first: IncidentFactor | None) -> Replay:
-    """Apply the status of an incomplete replay. A hypothesis does not replace a logged trigger."""
+    """Apply the status of an incomplete replay, and name the most likely trigger unless another matches."""
     report = replace(replay.report, status=status or replay.report.status)
     if replay.fault is None or (first is not None and not replay.is_conclusive):
         report = replace(report, trigger=first)
     return replace(replay, report=report)
 
 
-def _import_site(
+def _import_incident(
     site: Site, reading: Reading, incident: Incident, within_s: float
-) -> tuple[ReplayNetwork, IncidentOutcome]:
-    """Return the imported network with a fencing policy, and the logged outcome. Raises HarnessError."""
+) -> tuple[ReplayNetwork, IncidentOutcome, Sequence[Trigger]]:
+    """Return the imported network with a fencing policy, the logged outcome and the planned absences.
+
+    Raises HarnessError.
+    """
     if not within_s:
         raise _NoReplayError("the time limit for the model is zero")
     if site.cluster is None:
@@ -153,13 +154,18 @@ def _import_site(
     valid = with_profiles(valid_draft(draft_site(site, site.options.vlan, ()), site.devices), site.measured)
     variant = load_draft(without_guessed_snooping(valid), replays=True)
     network = ReplayNetwork(read_site(variant), site, reading.facts.traffic)
-    logged = logged_outcome(incident, reading.facts.timeline, network)
-    if not logged.losses:
+    if (shortage := find_vote_shortage(reading.facts, incident)) is None:
+        absences, quorum_losses = concurrent_absences(reading.facts, incident), tuple[LogEvent, ...]()
+    else:
+        absences, quorum_losses = shortage.absences, shortage.losses
+    logged = logged_outcome(incident, reading.facts.timeline, network, absences, quorum_losses)
+    has_own_losses = any(logged.rebooted.isdisjoint(loss.nodes) for loss in logged.losses)
+    if not (has_own_losses or (shortage is not None and logged.losses)):
         raise _NoReplayError("the logs do not show when the configured nodes lost each other")
     if site.options.fencing is None and (policy := _fencing_policy(valid.draft.fencing, incident, logged)):
         section = fencing_section(policy, network.cluster.device_sync_timeout_s)
         network = network.revised([(("traffic", network.cluster.name, "fencing"), section)])
-    return network, logged
+    return network, logged, absences
 
 
 def _fencing_policy(guessed: str, incident: Incident, logged: IncidentOutcome) -> str:
@@ -182,7 +188,7 @@ def _fencing_policy(guessed: str, incident: Incident, logged: IncidentOutcome) -
 
 def _logged_times(logged: IncidentOutcome, triggers: Sequence[Trigger]) -> list[float]:
     times_s: list[float | None] = []
-    for span in logged.losses.values():
+    for span in (*logged.losses.values(), *logged.spans):
         times_s += span
     for trigger in triggers:
         times_s += (trigger.start_s, trigger.end_s)

@@ -71,7 +71,9 @@ class Replay:
     @property
     def ends_search(self) -> bool:
         """Whether no further experiment may follow, because it is needless or the user's time is used up."""
-        return self.is_conclusive or self.is_interrupted or self.report.backend not in {"", MODEL}
+        trigger = self.report.trigger
+        has_tried_trigger = bool(self.report.backend) and trigger is not None and trigger.origin == LOGGED
+        return has_tried_trigger or self.is_interrupted or self.report.backend not in {"", MODEL}
 
     def complete_fix(self, earlier: CaseFix | None) -> CaseFix | None:
         """Return the fix of the case. ``earlier`` is the remedy of the diagnosed cause."""
@@ -177,6 +179,8 @@ def _sentences(experiment: ReplayExperiment, fault: ReplayRun) -> Iterator[str]:
         yield "No logged trigger accounts for the incident, so these steps are a hypothesis."
     if not experiment.is_match:
         yield f"In {_where(fault)}, the steps have another effect than the logs show."
+        if is_logged:
+            yield "The logged trigger alone does not reproduce the incident, so no remedy was tested."
         return
     within = f"within {experiment.tolerance_s:.0f} s"
     yield f"In {_where(fault)}, the steps cause the logged losses {within}: {fault.effect}."
@@ -279,5 +283,7 @@ def _describe_stand_ins(fault: ReplayRun) -> Iterator[str]:
         yield setup.assumed_fencing
     if setup.script.has_transfer:
         yield "no log shows the congested queue, so it is assumed to delay frames by the token timeout"
+    if any(episode.excess_s for episode in setup.script.episodes):
+        yield "a logged pause includes up to a third of the token timeout before it, so pauses are shortened"
     if setup.clock.is_shortened:
         yield "the long periods without any event are shortened"

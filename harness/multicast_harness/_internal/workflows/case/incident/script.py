@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from multicast_harness._internal.analysis.verdicts.availability import Period, merged
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.triggers import TriggerKind
 from multicast_harness._internal.reporting.case import IncidentFactor, ReplayStep
 from multicast_harness._internal.workflows.audit.failures import Wire, wire_failures
 from multicast_harness._internal.workflows.audit.model import BlockingPort, Failure, FailureKind, StepData
@@ -51,7 +52,8 @@ class Episode:
     """A fault from its start to its end. The audit's ``failure`` holds its steps and their recovery.
 
     ``isolated`` names a node that loses all of its links, including those that a remedy adds. In a lab, the
-    ``transfer`` replaces the steps, because only a lab has queues.
+    ``transfer`` replaces the steps, because only a lab has queues. ``excess_s`` is the time by which the
+    logged length is taken to exceed the real length.
     """
 
     start: Instant
@@ -59,6 +61,7 @@ class Episode:
     failure: Failure
     isolated: str = ""
     transfer: Transfer | None = None
+    excess_s: float = 0.0
 
     @property
     def is_logged(self) -> bool:
@@ -87,6 +90,11 @@ class Script:
     def is_pause(self) -> bool:
         """Whether the script only pauses corosync, and leaves the network intact."""
         return all("pause" in step for episode in self.episodes for step in episode.failure.steps)
+
+    @property
+    def is_planned(self) -> bool:
+        """Whether the script only takes hosts away whose votes the cluster needs."""
+        return self.trigger.kind in {TriggerKind.REBOOT, TriggerKind.QUORUM_SERVER_LOSS}
 
     @property
     def failure(self) -> Failure:
@@ -172,6 +180,8 @@ class Timetable:
             end_s = max(clock.convert(episode.end.time_s) + self.offset_s, start_s + MIN_LENGTH_S)
             if has_margin:
                 end_s += self._margin_s(episode, end_s - start_s)
+            else:
+                start_s = min(start_s + episode.excess_s, end_s - MIN_LENGTH_S)
             # Overlapping faults of one component become one fault, because a link cannot go down twice.
             key = repr(episode.failure.steps)
             periods.setdefault(key, []).append((start_s, end_s))

@@ -1,4 +1,4 @@
-"""The causes that name the trigger of an incident in a host's log.
+"""The causes that name the logged trigger of an incident.
 
 Pauses and crashes have their own causes, because corosync itself reports them.
 """
@@ -8,13 +8,21 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.diagnostics.diagnosis.cause_types import KnownCause
+from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite, KnownCause
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import DHCP_FAILED
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import (
+    DHCP_FAILED,
+    NETWORKING_OFF,
+)
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.triggers import Fit, Trigger, TriggerKind
 from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding
 from multicast_harness._internal.diagnostics.diagnosis.graded_findings import shell
 from multicast_harness._internal.diagnostics.diagnosis.incidents.context import onset_time
+from multicast_harness._internal.diagnostics.diagnosis.incidents.querier_absence import find_querier_absence
+from multicast_harness._internal.diagnostics.diagnosis.incidents.reboots import (
+    find_vote_shortage,
+    is_quorum_server,
+)
 from multicast_harness._internal.diagnostics.diagnosis.incidents.text import format_duration, name_nodes
 from multicast_harness._internal.diagnostics.diagnosis.incidents.triggers import find_triggers
 from multicast_harness._internal.diagnostics.diagnosis.incidents.types import Incident
@@ -104,7 +112,60 @@ def _describe(trigger: Trigger) -> str:
         return f"{place} lost its address ({detail})"
     if detail.endswith(".service"):
         return f"{detail} was {'stopped' if trigger.end_s is None else 'restarted'} on {node}"
-    return f"{detail} reconfigured {place}"
+    is_off = detail == NETWORKING_OFF
+    return f"NetworkManager turned off the network of {node}" if is_off else f"{detail} reconfigured {place}"
+
+
+def _find_absent_queriers(*, is_ongoing: bool) -> Find:
+    def find(case: FactIndex) -> Iterator[RuleFinding]:
+        for incident in reversed(case.timeline.current):
+            absence = find_querier_absence(case, incident)
+            if absence is None or incident.ongoing != is_ongoing:
+                continue
+            trigger, vlan = absence.trigger, min(case.vlans) if len(case.vlans) == 1 else ""
+            where = f" in VLAN {vlan}" if vlan else ""
+            action = "restarted"
+            if trigger.interface:
+                action = f"was cut off at {trigger.interface} on {trigger.device}"
+            title = f"{absence.querier} was the only querier{where}, and {action}"
+            if trigger.start_s is not None and trigger.end_s is not None:
+                title += f", so no queries were sent for {trigger.end_s - trigger.start_s:.0f} s"
+            is_node = trigger.kind is TriggerKind.REBOOT
+            yield RuleFinding(
+                text=f"{title}; multicast failed at {case.timeline.format_time(incident.start_s)}",
+                facts=absence.evidence,
+                site=FaultSite(host=trigger.device)
+                if is_node
+                else FaultSite(switch=trigger.device, vlan=vlan),
+                title=title,
+                remedy=f"enable a second querier{where} on another device than {absence.querier}",
+            )
+
+    return find
+
+
+def _find_overlapping_reboots(case: FactIndex) -> Iterator[RuleFinding]:
+    for incident in reversed(case.timeline.current):
+        shortage = find_vote_shortage(case, incident)
+        if shortage is None or len(shortage.absences) < 2:
+            continue
+        reboots = [absence for absence in shortage.absences if absence.kind is TriggerKind.REBOOT]
+        hosts = []
+        for reboot in reboots:
+            is_server = is_quorum_server(case, reboot.device)
+            hosts.append(f"the qnetd host {reboot.device}" if is_server else reboot.device)
+        action = f"{name_nodes(hosts)} {'were' if len(hosts) > 1 else 'was'} shut down"
+        if len(reboots) < len(shortage.absences):
+            action += " while the qnetd host was unreachable"
+        else:
+            action += " at the same time"
+        title = f"{action}, so {name_nodes([loss.where for loss in shortage.losses])} had too few votes"
+        yield RuleFinding(
+            text=f"{title}{when(case.timeline, shortage.losses[0])}",
+            facts=(*(absence.events[0] for absence in shortage.absences), *shortage.losses),
+            site=FaultSite(host=reboots[0].device, peer=reboots[1].device if len(reboots) > 1 else ""),
+            title=title,
+        )
 
 
 def _rules(kind: TriggerKind, reason: str) -> tuple[DiagnosisRule, ...]:
@@ -184,4 +245,35 @@ BULK_TRANSFER = define(
     ),
     *_rules(TriggerKind.BULK_TRANSFER, "a full queue delays and drops the packets of corosync"),
     rule(Weight.FITS, _find(TriggerKind.BULK_TRANSFER, Fit.WEAK), "the transfer overlaps the failure"),
+)
+
+_EXPIRY = "without queries, the switches forget the group's members after a few minutes"
+QUERIER_ABSENT = define(
+    KnownCause(
+        key="querier-absent",
+        title="the only querier was away for longer than the switches keep a group's members",
+        command="show ip igmp snooping querier",
+        at="on each switch, or the equivalent command",
+        tells="no other device in the cluster's VLAN is configured to take over as the querier",
+        remedy="enable a second querier in the cluster's VLAN on another device",
+        multicast_only=True,
+    ),
+    rule(Weight.PROVES, _find_absent_queriers(is_ongoing=False), _EXPIRY),
+    rule(Weight.SUGGESTS, _find_absent_queriers(is_ongoing=True), f"{_EXPIRY}, but the failure persists"),
+)
+
+REBOOTS_OVERLAPPED = define(
+    KnownCause(
+        key="reboots-overlapped",
+        title="several hosts that have a vote were shut down at the same time",
+        command="journalctl --list-boots",
+        at="on each node, and on the qnetd host",
+        tells="the periods between the boots overlap",
+        remedy=(
+            "restart one host at a time, including any qnetd host, and wait until `corosync-quorumtool -s` "
+            "shows all expected votes before you restart the next host"
+        ),
+        explains=("qdevice-no-vote", "node-crashed"),
+    ),
+    rule(Weight.PROVES, _find_overlapping_reboots, "the votes of the remaining nodes are not a majority"),
 )

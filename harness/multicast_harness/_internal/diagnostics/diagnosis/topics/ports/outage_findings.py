@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
+from multicast_harness._internal.diagnostics.diagnosis.advice import is_provided
+from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite, Provided
 from multicast_harness._internal.diagnostics.diagnosis.cluster_ports import ClusterPorts
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import EventKind
@@ -14,6 +15,7 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import Fact
 from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names
 from multicast_harness._internal.diagnostics.diagnosis.graded_findings import Graded
 from multicast_harness._internal.diagnostics.diagnosis.incidents.context import onset_time
+from multicast_harness._internal.diagnostics.diagnosis.incidents.querier_absence import find_querier_absence
 from multicast_harness._internal.diagnostics.diagnosis.incidents.switch_clock import (
     DETECTION_S,
     NEAR_S,
@@ -52,6 +54,11 @@ def _redundancy_advice(case: FactIndex, incident: Incident) -> str:
     """Return the change that would let the cluster survive the outage of a switch."""
     failed = {str(outage.link) for outage in incident.outages if outage.link is not None}
     links = failed | {str(link) for node in case.traffic.nodes for link, _ in node.addresses}
+    if len(links) < 2 and is_provided(case, Provided.SINGLE_LINK_TRANSPORT):
+        return (
+            "change to the knet transport of corosync 3, and then add a second corosync link through another "
+            "switch"
+        )
     if len(links) < 2:
         return (
             "add a second corosync link through another switch (corosync 3 activates it with "
@@ -73,8 +80,10 @@ def _persists(case: FactIndex, end_s: float | None) -> bool:
 def find_restarts(case: FactIndex) -> Iterator[Graded]:
     """Find the switches whose log, uptime or nodes show a restart during an incident."""
     for incident in reversed(case.timeline.current):
+        absence = find_querier_absence(case, incident)
         for view in switch_views(case, incident):
-            if (restart := view.restart) is None:
+            # The restart of a switch that only sends the queries has a separate cause.
+            if (restart := view.restart) is None or (absence and absence.querier == view.switch.name):
                 continue
             name, links = view.switch.name, _links_through(view.switch)
             is_logged = isinstance(restart.evidence[0], SwitchEvent)
