@@ -85,7 +85,7 @@ def pause(start_s, length_s, *, logged_s, leaves):
     return entries
 
 
-def write_site(folder, entries, *, links=1, portfast=True, transport="knet", switch_lines=""):
+def write_site(folder, entries, *, links=1, portfast=True, transport="knet"):
     """Write a site whose links all use one switch. Without ``portfast``, the port of app2 blocks."""
     folder.mkdir(exist_ok=True)
     switch = "version 15.2\nhostname cedar\nspanning-tree mode rapid-pvst\nvlan 40\nvlan 41\n"
@@ -109,7 +109,7 @@ def write_site(folder, entries, *, links=1, portfast=True, transport="knet", swi
         (folder / node).mkdir()
         (folder / node / "state.txt").write_text(state, encoding="utf-8")
         (folder / node / "journal.txt").write_text(journal, encoding="utf-8")
-    (folder / "cedar.cfg").write_text(f"{switch}{switch_lines}end\n", encoding="utf-8")
+    (folder / "cedar.cfg").write_text(f"{switch}end\n", encoding="utf-8")
     totem = "" if transport == "knet" else f"  transport: {transport}\n"
     config = f"totem {{\n  version: 2\n  cluster_name: app\n{totem}}}\nnodelist {{\n{nodes}}}\n"
     config += "quorum {\n  provider: corosync_votequorum\n}\n"

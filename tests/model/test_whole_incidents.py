@@ -4,6 +4,7 @@ from datetime import timedelta
 
 import multicast_harness as mcast
 import pytest
+from multicast_harness._internal.diagnostics.diagnosis.cause_types import Level
 
 from tests.past_incidents import (
     NODES,
@@ -19,13 +20,29 @@ from tests.past_incidents import (
 )
 
 pytestmark = pytest.mark.slow
-UPLINK = "interface GigabitEthernet1/0/48\n description core Gi1/0/24\n switchport mode trunk\n!\n"
+ACCESS = """!Command: show running-config
+version 9.3(10) Bios:version 05.45
+hostname cedar
+vlan 1,40
+interface Ethernet1/48
+  description core Gi1/0/24
+  switchport
+  switchport mode trunk
+  no shutdown
+"""
+NODE_PORT = """interface Ethernet1/{number}
+  description app{number} eno2
+  switchport
+  switchport access vlan 40
+  spanning-tree port type edge
+  no shutdown
+"""
 CORE = """version 15.2
 hostname core
 ip multicast-routing distributed
 vlan 40
 interface GigabitEthernet1/0/24
- description cedar Gi1/0/48
+ description cedar Ethernet1/48
  switchport mode trunk
 !
 interface Vlan40
@@ -38,6 +55,10 @@ DEACTIVATED = (
     "NetworkManager[8]: <info>  [1.0] device ({card}): state change: activated -> deactivating "
     "(reason '{reason}', sys-iface-state: 'managed')"
 )
+STARTUP = (
+    "[MAIN  ] Corosync Cluster Engine 3.1.7 starting up",
+    "[TOTEM ] Initializing transport (Kronosnet).",
+)
 EXPIRED = "watchdog-mux[7]: client watchdog expired - disable watchdog updates"
 
 
@@ -46,7 +67,7 @@ def diagnose(folder, **options):
 
 
 def probable(case):
-    return [cause.key for cause in case.reading.assessment.faults]
+    return [cause.key for cause in case.reading.assessment.faults if cause.kind.level is Level.CAUSE]
 
 
 def step_times(case):
@@ -57,10 +78,6 @@ def corosync(node, at_s, *messages):
     return [(node, at_s, f"corosync[9]:   {message}") for message in messages]
 
 
-def switch_line(at_s, message):
-    return f"{START + timedelta(seconds=at_s):%b %d %H:%M:%S}.000: {message}\n"
-
-
 def write_absent_querier(folder, *, restarts=True, zone_s=0, switch_lines=""):
     """Write a multicast cluster whose querier is away from 0 s to 608 s."""
     entries = [entry for entry in later(isolation(230), 380) if "KNET" not in entry[2]]
@@ -68,13 +85,19 @@ def write_absent_querier(folder, *, restarts=True, zone_s=0, switch_lines=""):
     for node in NODES:
         for at_s in range(250, 385, 5):
             entries += corosync(node, at_s, "[TOTEM ] Retransmit List: 2a 2b")
-    write_site(folder, entries, transport="udp", switch_lines=UPLINK + switch_lines)
+    write_site(folder, entries, transport="udp")
+    ports = "".join(NODE_PORT.format(number=number) for number in (1, 2, 3))
+    (folder / "cedar.cfg").write_text(ACCESS + ports + switch_lines)
     (folder / "core.cfg").write_text(CORE)
-    change = "%LINK-3-UPDOWN: Interface GigabitEthernet1/0/48, changed state to"
-    log = switch_line(zone_s, f"{change} down") + switch_line(zone_s + 608, f"{change} up")
-    (folder / "cedar-log.txt").write_text(f"cedar#show logging\n{log}")
+    log = "cedar# show logging last 20\n"
+    for at_s, tag, state in ((0, "IF_DOWN_LINK_FAILURE", "down (Link failure)"), (608, "IF_UP", "up")):
+        time = START + timedelta(seconds=zone_s + at_s)
+        log += f"{time:%Y %b %d %H:%M:%S} cedar %ETHPORT-5-{tag}: Interface Ethernet1/48 is {state}\n"
+    (folder / "cedar-log.txt").write_text(log)
     if restarts:
-        restart = switch_line(578, "%SYS-5-RESTART: System restarted --")
+        restart = (
+            f"{START + timedelta(seconds=578):%b %d %H:%M:%S}.000: %SYS-5-RESTART: System restarted --\n"
+        )
         (folder / "core-log.txt").write_text(f"core#show logging\n{restart}")
     return folder
 
@@ -99,7 +122,9 @@ def test_outage_of_the_uplink_to_the_only_querier_is_the_trigger(tmp_path, zone_
 
 
 def test_restarted_querier_is_not_the_only_one_if_another_is_configured(tmp_path):
-    site = write_absent_querier(tmp_path, switch_lines="ip igmp snooping querier\n")
+    site = write_absent_querier(
+        tmp_path, switch_lines="vlan configuration 40\n  ip igmp snooping querier 10.44.0.253\n"
+    )
     assert "querier-absent" not in [cause.key for cause in diagnose(site, within_s=0).reading.faults]
 
 
@@ -133,7 +158,7 @@ def test_second_link_survives_only_the_deactivation_of_one_interface(tmp_path, c
 
 
 def test_all_pauses_are_replayed_although_their_logged_lengths_are_too_long(tmp_path):
-    entries = pause(0, 6, logged_s=7.6, leaves=False) + pause(35, 10, logged_s=10.5, leaves=True)
+    entries = pause(0, 5, logged_s=6.7, leaves=False) + pause(35, 10, logged_s=10.5, leaves=True)
     case = diagnose(write_site(tmp_path / "site", entries + pause(72, 4, logged_s=5, leaves=False)))
     assert (case.report.incident.status, case.report.incident.trigger.kind) == ("predicted", "pause")
     assert [step.origin for step in case.report.incident.steps] == ["logged"] * 6
@@ -153,7 +178,7 @@ def test_second_link_never_survives_a_logged_pause(tmp_path, outage_s, status):
 def shutdown(node, from_s, until_s):
     entries = corosync(node, from_s, "[MAIN  ] Node was shut down by a signal")
     entries.append((node, until_s - 6, "kernel: Linux version 6.8.12"))
-    return entries + corosync(node, until_s, "[MAIN  ] Corosync Cluster Engine 3.1.7 starting up")
+    return entries + corosync(node, until_s, *STARTUP)
 
 
 def membership(node, at_s, change, members):
@@ -166,7 +191,7 @@ def fencing_of_app1(lost_s):
     lost = "[QUORUM] This node is within the non-primary component and will NOT provide any services."
     entries = [*corosync("app1", lost_s, lost), ("app1", lost_s + 60, EXPIRED)]
     entries.append(("app1", 190, "kernel: Linux version 6.8.12"))
-    entries += corosync("app1", 196, "[MAIN  ] Corosync Cluster Engine 3.1.7 starting up")
+    entries += corosync("app1", 196, *STARTUP)
     for node, others in zip(NODES, ("2 3", "1 3", "1 2"), strict=True):
         entries += membership(node, 200, f"joined: {others}", "1 2 3")
         entries += corosync(
@@ -212,7 +237,9 @@ def write_witness(folder, *, has_server_log):
         (folder / "qnet" / "state.txt").write_text(state)
         journal = ""
         for at_s, text in (
+            (-60, "corosync-qnetd[5]: Client connected"),
             (0, "systemd-logind[4]: System is rebooting."),
+            (0, "systemd[1]: Stopping corosync-qnetd.service - Corosync Qdevice Network daemon..."),
             (136, "kernel: Linux version 6.1.0"),
         ):
             journal += f"{START + timedelta(seconds=at_s):%Y-%m-%dT%H:%M:%S%z} qnet {text}\n"
@@ -270,3 +297,11 @@ def test_recovery_separates_incidents_unless_the_failure_repeats(tmp_path, secon
     timeline = diagnose(site, within_s=0).reading.facts.timeline
     assert [incident.nodes for incident in timeline.incidents] == incidents
     assert [incident.nodes for incident in timeline.current] == current
+
+
+def test_fencing_and_reboot_of_a_node_without_a_carrier_stay_one_incident(tmp_path):
+    entries = [entry for entry in carrier("app2", 0, 900) + isolation(900) if entry[1] < 900]
+    entries += [("app2", 64, EXPIRED), ("app2", 90, "kernel: Linux version 6.8.12")]
+    entries += corosync("app2", 95, *STARTUP, "[KNET  ] host: host: 1 has no active links")
+    (incident,) = diagnose(write_site(tmp_path, entries), within_s=0).reading.facts.timeline.incidents
+    assert (incident.nodes, incident.ongoing) == (("app2",), True)

@@ -44,6 +44,8 @@ def find_reboots(index: FactIndex) -> tuple[Trigger, ...]:
     for incident in timeline.incidents:
         if incident.planned and incident.start_s is not None:
             node = incident.nodes[0]
+            if index.traffic.nodes and index.traffic.node(node) is None:
+                continue  # The node was removed from the cluster.
             # Without the node's own log, only its return to the membership is known.
             rejoined = None if incident.ongoing else incident.events[-1]
             start = _next_event(timeline.events, node, K.STARTED, incident.start_s) or rejoined
@@ -81,14 +83,19 @@ def _absences(index: FactIndex, incident: Incident) -> Iterator[Trigger]:
     lost = next((event for event in incident.events if event.kind is K.QDEVICE_LOST), None)
     has_server = False
     for reboot in index.derived(find_reboots):
-        if not is_quorum_server(index, reboot.device):
-            yield reboot
-        elif lost is not None and lost.time_s and _overlaps(reboot, lost.time_s - _NOTICE_S, lost.time_s):
-            has_server = True
+        is_server = is_quorum_server(index, reboot.device)
+        is_noticed = lost is not None and _overlaps(reboot, (lost.time_s or 0) - _NOTICE_S, lost.time_s or 0)
+        has_server |= is_server and is_noticed
+        # The log of the qnetd host may simply end, so an absence without an end needs confirmation.
+        if not is_server or is_noticed or reboot.end_s is not None:
             yield reboot
     # A node that has lost its own link cannot reach the server either.
     if lost is not None and not has_server and not _has_lost_contact(incident.events):
-        yield _absence(TriggerKind.QUORUM_SERVER_LOSS, index.traffic.qnetd_host, lost, None)
+        server = next((host for host in index.timeline.nodes if is_quorum_server(index, host)), "")
+        boot = _next_event(index.timeline.events, server, K.BOOT, lost.time_s or 0) if server else None
+        if boot is not None and (boot.time_s or 0) > (incident.end_s or 0):
+            boot = None
+        yield _absence(TriggerKind.QUORUM_SERVER_LOSS, server or index.traffic.qnetd_host, lost, boot)
 
 
 def _has_lost_contact(events: Sequence[LogEvent]) -> bool:
