@@ -219,8 +219,9 @@ class Explanations:
         for loss, span in self._logged.losses.items():
             is_concurrent = span.start_s <= until_s and pause.start.time_s <= (span.end_s or span.start_s)
             if loss.link is None and node in loss.nodes and is_concurrent:
-                return 0.0, longest_s / 2, longest_s
-        return longest_s, longest_s / 2, 0.0
+                return 0.0, 0.0, longest_s / 2, longest_s
+        # Whether the links return in time also depends on the phase of the pings.
+        return longest_s, longest_s + self._network.cluster.token_s / 4, longest_s / 2, 0.0
 
     def _shutdown(self, trigger: Trigger, kind: FailureKind, host: str) -> Episode:
         crash = self._device_failure(kind, host)

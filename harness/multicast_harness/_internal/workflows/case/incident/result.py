@@ -284,6 +284,6 @@ def _describe_stand_ins(fault: ReplayRun) -> Iterator[str]:
     if setup.script.has_transfer:
         yield "no log shows the congested queue, so it is assumed to delay frames by the token timeout"
     if any(episode.excess_s for episode in setup.script.episodes):
-        yield "a logged pause includes up to a third of the token timeout before it, so pauses are shortened"
+        yield "corosync logs a pause as longer than it was, so the replay shortens some pauses"
     if setup.clock.is_shortened:
         yield "the long periods without any event are shortened"

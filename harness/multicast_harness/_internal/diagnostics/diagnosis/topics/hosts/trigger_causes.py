@@ -256,6 +256,7 @@ QUERIER_ABSENT = define(
         at="on each switch, or the equivalent command",
         tells="no other device in the cluster's VLAN is configured to take over as the querier",
         remedy="enable a second querier in the cluster's VLAN on another device",
+        catalogue="querier-lost/querier-comes-back",
         multicast_only=True,
     ),
     rule(Weight.PROVES, _find_absent_queriers(is_ongoing=False), _EXPIRY),
