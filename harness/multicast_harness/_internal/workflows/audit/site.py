@@ -80,7 +80,7 @@ class AuditedNetwork(ResolvedScenario):
             delays = (port.delay for switch in self.network.switches for port in switch.ports)
             started_s += max((delay.delay_s for delay in delays if delay is not None), default=0.0)
         formed_s = started_s + _FORMATION_S + self.node_loss_s
-        queriers = self._queriers() if self.uses_multicast else []
+        queriers = self.queriers() if self.uses_multicast else []
         if not queriers:
             return float(math.ceil(formed_s))
         querier = min(queriers, key=lambda config: int(config.address) or math.inf)
@@ -89,7 +89,7 @@ class AuditedNetwork(ResolvedScenario):
         rounds = max(0, math.ceil((formed_s - answered_s) / querier.query_interval_s))
         return float(math.ceil(answered_s + rounds * querier.query_interval_s))
 
-    def _queriers(self) -> list[QuerierConfig]:
+    def queriers(self) -> list[QuerierConfig]:
         """Return the configurations of the initially enabled queriers for the cluster's IP version."""
         dialect = Dialect.of(self.cluster.group)
         switches = (switch.behaviour.get(dialect) for switch in self.plan.switches)
