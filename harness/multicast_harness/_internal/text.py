@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Iterable, Sequence
+
+_NUMBERS = {3: "three", 4: "four", 5: "five", 6: "six", 7: "seven", 8: "eight", 9: "nine"}
 
 
 def count(number: int, word: str) -> str:
@@ -19,3 +21,20 @@ def abbreviate(items: Sequence[object], limit: int) -> str:
     """Join at most ``limit`` items with commas, and count the remaining items: ``a, b and 3 more``."""
     shown = ", ".join(map(str, items[:limit]))
     return f"{shown} and {len(items) - limit} more" if len(items) > limit else shown
+
+
+def describe_paths(
+    senders: Iterable[str], receivers: Iterable[str], join: Callable[[list[str]], str], total: int = 0
+) -> str:
+    """Format paths as ``from a to b and c``, ``between a and b`` or ``between all four nodes``.
+
+    ``join`` formats a list of names, and ``total`` is the number of all nodes, if it is known.
+    """
+    sources, targets = list(dict.fromkeys(senders)), list(dict.fromkeys(filter(None, receivers)))
+    if not targets:
+        return f"from {join(sources)}"
+    if set(sources) != set(targets) or len(sources) == 1:
+        return f"from {join(sources)} to {join(targets)}"
+    if len(sources) == total > 2:
+        return f"between all {_NUMBERS.get(total, total)} nodes"
+    return f"between {join(targets)}"

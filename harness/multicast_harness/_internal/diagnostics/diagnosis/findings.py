@@ -9,6 +9,7 @@ from typing import TypedDict, Unpack
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import ProbePair
 from multicast_harness._internal.diagnostics.diagnosis.facts import Fact
+from multicast_harness._internal.text import describe_paths
 
 MAX_NAMES = 4
 
@@ -68,10 +69,8 @@ def join_names(words: Iterable[str]) -> str:
 
 
 def format_path(pairs: Sequence[ProbePair]) -> str:
-    """Format senders and receivers as "n2 and n3 to n1". Unknown receivers are omitted."""
-    peers = join_names(pair.peer for pair in pairs)
-    nodes = join_names(pair.node for pair in pairs)
-    return f"{peers} to {nodes}" if nodes else peers
+    """Format senders and receivers as "from n2 and n3 to n1". Unknown receivers are omitted."""
+    return describe_paths((pair.peer for pair in pairs), (pair.node for pair in pairs), join_names)
 
 
 def format_transition_time(pairs: Sequence[ProbePair]) -> str:

@@ -66,7 +66,7 @@ class Forecast:
     def describe(self) -> str:
         """Describe the predicted state, without a final full stop."""
         if self.failure is not None and self.losses is not None and self.losses.only_multicast:
-            return f"{self.losses.describe()}, so the ring fails"
+            return f"{self.losses.describe(self.symptom.size)}, so the ring fails"
         if self.failure is None or self.symptom.is_faulty:
             return self.symptom.describe() or "multicast reaches every host"
         return re.sub(r"^\S+ at [\d.]+ s: ", "", self.failure.got)

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from itertools import combinations, permutations
 
 from multicast_harness._internal.analysis.verdicts.phrases import listed
+from multicast_harness._internal.text import describe_paths
 from multicast_harness._internal.workflows.health.comparison import GROUP, Aspect, Property, is_roughly_equal
 
 Pairs = frozenset[tuple[str, str]]
@@ -28,12 +29,10 @@ class Losses:
         """The paths that lose multicast between two nodes that exchange unicast."""
         return frozenset(pair for pair in self.multicast if self.unicast.isdisjoint(permutations(pair)))
 
-    def describe(self) -> str:
-        """Describe the paths that lose only multicast, without a final full stop."""
+    def describe(self, size: int) -> str:
+        """Describe the paths that lose only multicast in a cluster of ``size`` nodes, as a clause."""
         senders, receivers = (sorted(set(names)) for names in zip(*self.only_multicast, strict=True))
-        paths = f"between {listed(senders)}"
-        if senders != receivers:
-            paths = f"from {listed(senders)} to {listed(receivers)}"
+        paths = describe_paths(senders, receivers, listed, size)
         onset = "" if is_roughly_equal(self.onset_s or 0, 0) else f" after {self.onset_s:.0f} s"
         return f"multicast {paths} is lost{onset}, while unicast arrives"
 

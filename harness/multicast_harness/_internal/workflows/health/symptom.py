@@ -12,6 +12,7 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directi
     Delivery,
     Direction,
 )
+from multicast_harness._internal.text import describe_paths
 
 _MAX_GROUPS = 4
 
@@ -213,11 +214,11 @@ class Symptom:
     def _probes(self) -> Iterator[str]:
         lost = [pair for pair, arrived in self.probes.items() if not arrived]
         if lost:
-            senders, receivers = (listed(sorted(names, key=_order)) for names in zip(*lost, strict=True))
-            yield (
-                f"multicast from {senders} does not reach {receivers} "
-                f"({len(lost)} of {len(self.probes)} tested paths)"
-            )
+            senders, receivers = (sorted(set(names), key=_order) for names in zip(*lost, strict=True))
+            loss = f"from {listed(senders)} does not reach {listed(receivers)}"
+            if senders == receivers:
+                loss = f"is lost {describe_paths(senders, receivers, listed, self.size)}"
+            yield f"multicast {loss} ({len(lost)} of {len(self.probes)} tested paths)"
         elif self.probes and not self.views:
             yield "multicast arrives on all tested paths"
 

@@ -74,7 +74,7 @@ def find_common_early_stop(case: FactIndex) -> RuleFinding | None:
     if not _SHORTEST_MEMBERSHIP_S <= times_s[0] < EXPIRY_RANGE_S[0]:
         return None
     duration = format_transition_time(pairs).removeprefix("after ")
-    return make_finding(f"multicast from {format_path(pairs)} lasted {duration} each", facts_of_pairs(pairs))
+    return make_finding(f"multicast {format_path(pairs)} lasted {duration} each", facts_of_pairs(pairs))
 
 
 def find_lossy_pings(case: FactIndex) -> list[RuleFinding | None]:

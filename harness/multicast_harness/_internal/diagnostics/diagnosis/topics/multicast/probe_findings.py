@@ -56,7 +56,7 @@ def find_delivery_for_one_interval(case: FactIndex) -> RuleFinding | None:
     """
     pairs = [pair for pair in case.only_multicast_lost(LossShape.SOME_LOST) if _stopped_at_expiry(pair)]
     text = (
-        f"multicast from {format_path(pairs)} was received for only "
+        f"multicast {format_path(pairs)} was received for only "
         f"{format_transition_time(pairs).removeprefix('after ')} in total"
     )
     return make_finding(f"{text}; {_describe_unicast(pairs)}", facts_of_pairs(pairs))
@@ -70,7 +70,7 @@ def find_stop_at_other_time(case: FactIndex) -> RuleFinding | None:
 
 def _stopped(pairs: Sequence[ProbePair]) -> str:
     return (
-        f"multicast from {format_path(pairs)} stopped "
+        f"multicast {format_path(pairs)} stopped "
         f"{format_transition_time(pairs)}; {_describe_unicast(pairs)}"
     )
 
@@ -88,7 +88,7 @@ def find_total_loss(case: FactIndex) -> RuleFinding | None:
     """Find probe results in which a node received unicast but no multicast from a peer."""
     pairs = case.only_multicast_lost(LossShape.NEVER)
     return make_finding(
-        f"no multicast was delivered from {format_path(pairs)}; {_describe_unicast(pairs)}",
+        f"no multicast was delivered {format_path(pairs)}; {_describe_unicast(pairs)}",
         facts_of_pairs(pairs),
     )
 
@@ -99,7 +99,7 @@ def find_total_loss_on_some_pairs(case: FactIndex) -> RuleFinding | None:
     if not any(pair.multicast.received for pair in case.pairs):
         return None
     return make_finding(
-        f"no multicast was delivered from {format_path(pairs)}, but multicast from other nodes was received",
+        f"no multicast was delivered {format_path(pairs)}, but multicast from other nodes was received",
         facts_of_pairs(pairs),
     )
 
@@ -185,7 +185,7 @@ def find_steady_loss(case: FactIndex) -> RuleFinding | None:
 def _steady_loss(pairs: Sequence[ProbePair], when: str) -> str:
     losses = sorted(pair.multicast.loss_percent for pair in pairs) or [0]
     share = f"{losses[0]}" if losses[0] == losses[-1] else f"{losses[0]} to {losses[-1]}"
-    return f"{share}% of the multicast from {format_path(pairs)} was lost {when}; {_describe_unicast(pairs)}"
+    return f"{share}% of the multicast {format_path(pairs)} was lost {when}; {_describe_unicast(pairs)}"
 
 
 def find_unicast_only_excerpt(case: FactIndex) -> RuleFinding | None:
@@ -212,7 +212,7 @@ def find_intermittent_outages(case: FactIndex) -> RuleFinding | None:
     """Find probe results in which multicast stopped and later resumed."""
     pairs = case.only_multicast_lost(LossShape.ON_AND_OFF)
     return make_finding(
-        f"multicast from {format_path(pairs)} stopped and later resumed; {_describe_unicast(pairs)}",
+        f"multicast {format_path(pairs)} stopped and later resumed; {_describe_unicast(pairs)}",
         facts_of_pairs(pairs),
     )
 
@@ -225,14 +225,14 @@ def find_sporadic_loss(case: FactIndex) -> RuleFinding | None:
         if pair.shape is LossShape.SCATTERED
         and (pair.unicast is None or pair.unicast.loss >= NEGLIGIBLE_LOSS)
     ]
-    return make_finding(f"multicast from {format_path(pairs)} was lost sporadically", facts_of_pairs(pairs))
+    return make_finding(f"multicast {format_path(pairs)} was lost sporadically", facts_of_pairs(pairs))
 
 
 def find_late_start(case: FactIndex) -> RuleFinding | None:
     """Find probe results in which multicast began to arrive late."""
     pairs = case.only_multicast_lost(LossShape.BEGAN_LATE)
     text = (
-        f"multicast from {format_path(pairs)} started to arrive "
+        f"multicast {format_path(pairs)} started to arrive "
         f"{format_transition_time(pairs)} and then continued without loss"
     )
     return make_finding(text, facts_of_pairs(pairs))
@@ -366,7 +366,7 @@ def find_stop_despite_querier(case: FactIndex) -> RuleFinding | None:
     if not case.queriers or not pairs:
         return None
     queriers = join_names(querier.address for querier in case.queriers)
-    text = f"multicast from {format_path(pairs)} stopped although a querier is present ({queriers})"
+    text = f"multicast {format_path(pairs)} stopped although a querier is present ({queriers})"
     return make_finding(text, (*facts_of_pairs(pairs), *case.queriers))
 
 
@@ -379,7 +379,7 @@ def find_total_loss_in_single_report(case: FactIndex) -> RuleFinding | None:
     if len(case.nodes) != 1 or len(pairs) < 2 or len(pairs) < len(case.pairs):
         return None
     return make_finding(
-        f"no multicast was delivered from {format_path(pairs)}; {_describe_unicast(pairs)}",
+        f"no multicast was delivered {format_path(pairs)}; {_describe_unicast(pairs)}",
         facts_of_pairs(pairs),
     )
 
@@ -389,7 +389,7 @@ def find_total_loss_on_all_nodes(case: FactIndex) -> RuleFinding | None:
     pairs = case.only_multicast_lost(LossShape.NEVER)
     if len(case.nodes) < 2 or len(pairs) < len(case.pairs):
         return None
-    text = f"no node received any multicast (tested from {format_path(pairs)}); {_describe_unicast(pairs)}"
+    text = f"no node received any multicast (tested {format_path(pairs)}); {_describe_unicast(pairs)}"
     return make_finding(text, facts_of_pairs(pairs))
 
 
@@ -400,13 +400,13 @@ def find_total_loss_on_single_pair(case: FactIndex) -> RuleFinding | None:
     pairs = case.only_multicast_lost(LossShape.NEVER)
     if len(case.pairs) != 1:
         return None
-    return make_finding(f"no multicast was delivered from {format_path(pairs)}", facts_of_pairs(pairs))
+    return make_finding(f"no multicast was delivered {format_path(pairs)}", facts_of_pairs(pairs))
 
 
 def find_delivered_multicast(case: FactIndex) -> RuleFinding | None:
     """Find probe results in which at least one multicast reply was received."""
     pairs = [pair for pair in case.pairs if pair.multicast.received]
-    return make_finding(f"multicast was delivered from {format_path(pairs)}", facts_of_pairs(pairs))
+    return make_finding(f"multicast was delivered {format_path(pairs)}", facts_of_pairs(pairs))
 
 
 def find_listeners_without_data(case: FactIndex) -> RuleFinding | None:
