@@ -146,7 +146,7 @@ COROSYNC_SUSPENDED = define(
 RING_UNSTABLE = define(
     KnownCause(
         key="ring-unstable",
-        title="the ring is unstable and keeps re-forming with the same members",
+        title="the ring is unstable and keeps re-forming",
         command="tcpdump -ni any -c 200 udp portrange 5404-5412",
         at="on any node",
         tells=(
