@@ -5,11 +5,14 @@ No edit contains a secret, so a change can be printed and stored.
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import StrEnum
 from typing import Any, NamedTuple
 
 from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
+
+START_COROSYNC = "systemctl start corosync"
+"""The command that needs no file in a written fix, because a rehearsal starts every stopped corosync."""
 
 
 class CommandStatus(StrEnum):
@@ -54,6 +57,19 @@ class SwitchCommands:
     note: str = ""
     replaced_ports: tuple[str, ...] = ()
     """The ports that take the settings of their peers. Such commands have no ``intended`` settings."""
+
+    def followed_by(self, other: SwitchCommands) -> SwitchCommands:
+        """Return these commands together with further commands for the same switch."""
+        return replace(
+            self,
+            commands=(*self.commands, *other.commands),
+            undo=(*other.undo, *self.undo),
+            intended=(*self.intended, *other.intended),
+            placeholders=(*self.placeholders, *other.placeholders),
+            manual=(*self.manual, *other.manual),
+            note=self.note or other.note,
+            replaced_ports=(*self.replaced_ports, *other.replaced_ports),
+        )
 
     def as_data(self) -> dict[str, Any]:
         """Return the edit as JSON-compatible data."""

@@ -107,8 +107,9 @@ class Cause:
 
     ``doubtful`` is True if the evidence is weak or fits another cause equally well. ``explained_by`` lists
     the keys of the diagnosed causes that produce this one. ``commands`` applies the fix on the first site,
-    and ``undo`` reverts it. Both are empty if the exact commands are not known. ``is_risk`` marks a note
-    about a weakness that has caused no failure. With ``may_be_new``, that failure may be imminent.
+    and ``undo`` reverts it. Both are empty if the exact commands are not known. ``host_commands`` holds the
+    name, the commands and the undo commands of every affected host. ``is_risk`` marks a note about a weakness
+    that has caused no failure. With ``may_be_new``, that failure may be imminent.
     """
 
     kind: KnownCause
@@ -120,6 +121,7 @@ class Cause:
     explained_by: tuple[str, ...] = ()
     commands: tuple[str, ...] = ()
     undo: tuple[str, ...] = ()
+    host_commands: tuple[tuple[str, tuple[str, ...], tuple[str, ...]], ...] = ()
     is_risk: bool = False
     may_be_new: bool = False
 

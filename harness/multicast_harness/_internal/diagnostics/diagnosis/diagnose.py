@@ -165,12 +165,17 @@ def _located(cause: Cause, matched: Sequence[tuple[DiagnosisRule, Sequence[RuleF
     title = next((finding.title for finding in findings if finding.title), kind.title)
     if remedy := next((finding.remedy for finding in findings if finding.remedy), ""):
         kind = replace(kind, remedy=remedy, remedy_if_provided=())
+    by_host: dict[str, RuleFinding] = {}
+    for finding in findings:
+        if finding.commands and finding.site in sites and finding.site and finding.site.host:
+            by_host.setdefault(finding.site.host, finding)
     return replace(
         cause,
         kind=replace(kind, title=title),
         sites=tuple(sites),
         commands=findings[0].commands,
         undo=findings[0].undo,
+        host_commands=tuple((host, finding.commands, finding.undo) for host, finding in by_host.items()),
     )
 
 

@@ -1,20 +1,17 @@
-"""Apply the fix of a case to the files in its input, and show the tested commands in the report."""
+"""Show the switch commands of a fix in the report, as their test has left them."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.reporting.case import CaseFix, FixStep
-from multicast_harness._internal.site.changes import CommandStatus, FilePatch, SiteChange, SwitchCommands
+from multicast_harness._internal.site.changes import CommandStatus, SiteChange, SwitchCommands
 from multicast_harness._internal.workflows.emit.site_change import describe_test
-from multicast_harness._internal.workflows.planned.apply import apply_change
 
 
-def with_applied_change(fix: CaseFix, site: Site) -> CaseFix:
-    """Return a fix whose switch commands are tested, and whose change has the patches for the hosts."""
-    change = apply_change(fix.change, site)
+def with_applied_change(fix: CaseFix, change: SiteChange) -> CaseFix:
+    """Return a fix with the result of ``apply_change``, and with steps for the tested switch commands."""
     steps, notes = fix.steps, fix.notes
     for edit in change.edits:
         if not isinstance(edit, SwitchCommands):
@@ -28,19 +25,6 @@ def with_applied_change(fix: CaseFix, site: Site) -> CaseFix:
             notes = tuple(note for note in notes if not note.startswith(f"{edit.device}: "))
         steps = tuple(_with_result(steps, edit))
     return replace(fix, steps=steps, notes=notes, change=change)
-
-
-def patch_steps(change: SiteChange) -> Iterator[FixStep]:
-    """Yield a step with the changed lines of each file that a change patches."""
-    for patch in change.edits:
-        if not isinstance(patch, FilePatch):
-            continue
-        lines: list[str] = []
-        for hunk in patch.hunks:
-            lines += (f"- {line.strip()}" for line in hunk.removed)
-            lines += (f"+ {line.strip()}" for line in hunk.added)
-        text = f"edit {patch.path or patch.file}, and apply the configuration"
-        yield FixStep(device=patch.device, text=text, persist=tuple(lines))
 
 
 def _with_result(steps: Sequence[FixStep], edit: SwitchCommands) -> Iterator[FixStep]:

@@ -1,4 +1,4 @@
-"""Combine the model's fix and the remedies of the diagnosed causes into the fix that a case recommends."""
+"""Propose the model's fix, and the remedies that the rules supply for the diagnosed causes."""
 
 from __future__ import annotations
 
@@ -7,65 +7,84 @@ from dataclasses import replace
 
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.disable_reasons import DISABLE_REASONS
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.switch_state import PortState
 from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.topics.ports.status_findings import failed_ports
 from multicast_harness._internal.reporting.case import CaseFix, FixStep, ReproductionStatus
-from multicast_harness._internal.site.changes import HostCommands, ManualEdit, SiteChange, SiteEdit
+from multicast_harness._internal.site.changes import (
+    START_COROSYNC,
+    HostCommands,
+    ManualEdit,
+    SiteChange,
+    SiteEdit,
+)
 from multicast_harness._internal.site.openings import FRONT_END_PROGRAMS
 from multicast_harness._internal.verdict import Claim, Context, decide
+from multicast_harness._internal.workflows.case.proposals import Proposal, describe_nodes, group_by_nodes
 from multicast_harness._internal.workflows.case.reading import Reading
 from multicast_harness._internal.workflows.case.repair import Repair
 from multicast_harness._internal.workflows.case.simulation import Simulation
+from multicast_harness._internal.workflows.emit.port_recovery import enable_commands, recovery_commands
 
 _NOT_REPRODUCED = (
     "this fix removes a failure that the model predicts, but was not tested on an observed symptom"
 )
 _DIRECT_RULE = (
     "in the model, a rule that accepts this traffic removes the failure; the firewall's front end would "
-    "discard such a rule, so these commands change the front end instead"
+    "discard such a rule, so this fix changes the front end instead"
 )
 
 
-def recommend_fix(reading: Reading, simulation: Simulation) -> CaseFix | None:
-    """Return the fix for the first cause and the other probable faults, or None if there is no fault.
+def causes_to_fix(reading: Reading) -> list[Cause]:
+    """Return the first cause and the other probable faults.
 
-    A verified fix contains only the changes that the model ran. Any other fix also includes the commands for
-    each further fault. In both cases, ``remaining`` names the faults that the fix does not cover.
+    A corosync that has stopped beside another fault is omitted, because every fix ends by starting it.
     """
     if not reading.faults:
-        return None
-    first, repair = reading.faults[0], simulation.repair
-    faults = [first, *(cause for cause in reading.assessment.faults if cause.key != first.key)]
-    repaired = [cause for cause in faults if repair is not None and repair.removes(cause.key)]
-    is_managed = repaired == [first] and _uses_front_end(first)
-    if is_managed:
-        repaired = []
-    others = [cause for cause in faults if cause not in repaired]
-    parts: list[CaseFix] = []
-    is_verified = False
-    if repair is not None and repaired:
-        modelled = _modelled_fix(repair, repaired, simulation)
-        parts.append(modelled)
-        if first in repaired:
-            is_verified = modelled.is_verified
-    remaining: list[str] = []
-    for cause in others:
-        if cause is first:
-            parts.insert(0, replace(_remedy(cause), notes=(_DIRECT_RULE,) if is_managed else ()))
-        elif cause.commands and not is_verified:
-            parts.append(_remedy(cause))
+        return []
+    first = reading.faults[0]
+    causes = [first, *(cause for cause in reading.assessment.faults if cause.key != first.key)]
+    return [cause for cause in causes if cause.commands != (START_COROSYNC,)] or causes
+
+
+def diagnosed_proposals(reading: Reading, simulation: Simulation) -> list[Proposal]:
+    """Return the model's fix if it removes a diagnosed cause, followed by the remedy of each cause."""
+    causes, repair = causes_to_fix(reading), simulation.repair
+    nodes = [node.name for node in reading.assessment.traffic.nodes]
+    repaired = [cause for cause in causes if repair is not None and repair.removes(cause.key)]
+    is_managed = any(map(_uses_front_end, repaired)) and repaired == causes[:1]
+    proposals = []
+    if repair is not None and repaired and not is_managed:
+        fix = _modelled_fix(repair, repaired, simulation)
+        clauses = group_by_nodes((change.text for change in repair.changes), nodes)
+        is_verified = fix.is_verified and causes[0] in repaired
+        fix = replace(fix, text=", and ".join(clauses) or fix.text, is_verified=is_verified)
+        proposals.append(Proposal(fix=fix, causes=tuple(repaired)))
+    for cause in causes:
+        notes = (_DIRECT_RULE,) if is_managed and cause in repaired else ()
+        remedy = _remedy(cause, nodes)
+        remedy = replace(remedy, notes=notes, steps=remedy.steps or tuple(_port_steps(cause, reading)))
+        proposals.append(Proposal(fix=remedy, causes=(cause,)))
+    return proposals
+
+
+def _port_steps(cause: Cause, reading: Reading) -> Iterator[FixStep]:
+    """Yield the commands that enable the ports of a cause, if their switches show them as disabled."""
+    for failed in reading.facts.derived(failed_ports):
+        platform, port = failed.switch.platform, failed.port.port
+        if failed.port.site not in cause.sites:
+            continue
+        if failed.state is PortState.ERROR_DISABLED:
+            reason = next(
+                (report.reason for report in failed.reports if report.reason in DISABLE_REASONS), ""
+            )
+            commands = recovery_commands(platform, port, reason)
+        elif failed.state is PortState.SHUT_DOWN:
+            commands = enable_commands(platform, port)
         else:
-            remaining.append(f"{cause.title}; to fix it, {cause.kind.remedy}")
-    edits: list[SiteEdit] = []
-    for part in parts:
-        edits += part.change.edits
-    return CaseFix(
-        change=SiteChange(edits=tuple(edits)),
-        text="; also ".join(part.text for part in parts),
-        is_verified=is_verified,
-        steps=tuple(step for part in parts for step in part.steps),
-        notes=tuple(note for part in parts for note in part.notes),
-        remaining=(*(fault for part in parts for fault in part.remaining), *remaining),
-    )
+            continue
+        yield FixStep(device=failed.switch.name, text=f"enable {port}", commands=commands)
 
 
 def _modelled_fix(repair: Repair, repaired: Sequence[Cause], simulation: Simulation) -> CaseFix:
@@ -104,21 +123,33 @@ def _unrepaired_hosts(repair: Repair, causes: Sequence[Cause]) -> Iterator[str]:
             yield from _on_other_hosts(cause, changed)
 
 
-def _remedy(cause: Cause) -> CaseFix:
-    """Return the general remedy of a cause, with the commands that its rule supplies for the first site."""
+def _remedy(cause: Cause, nodes: Sequence[str]) -> CaseFix:
+    """Return the general remedy of a cause, with the commands that its rules supply for each host."""
+    text = cause.kind.remedy
     if not cause.commands:
-        manual = ManualEdit(device="", text=cause.kind.remedy)
-        return CaseFix(text=cause.kind.remedy, is_verified=False, change=SiteChange(edits=(manual,)))
-    device = next(iter(cause.devices), "")
-    edit: SiteEdit = ManualEdit(device=device, text=cause.kind.remedy)
-    if any(site.host == device for site in cause.sites):
-        edit = HostCommands(device=device, commands=cause.commands, undo=cause.undo)
+        manual = ManualEdit(device="", text=text)
+        return CaseFix(text=text, is_verified=False, change=SiteChange(edits=(manual,)))
+    summary, _, details = text.partition(": ")
+    if cause.commands[0] in details:  # The steps list the commands.
+        text = summary
+    edits: list[SiteEdit] = []
+    steps = []
+    for host, commands, undo in cause.host_commands:
+        edits.append(HostCommands(device=host, commands=commands, undo=undo))
+        steps.append(FixStep(device=host, text=text, commands=commands, undo=undo))
+    if not edits:
+        device = next(iter(cause.devices), "")
+        edits.append(ManualEdit(device=device, text=text))
+        steps.append(FixStep(device=device, text=text, commands=cause.commands, undo=cause.undo))
+    hosts = list(dict.fromkeys(step.device for step in steps))
+    if len(hosts) > 1:
+        text = text.replace(join_names(hosts), describe_nodes(hosts, nodes))
     return CaseFix(
-        change=SiteChange(edits=(edit,)),
-        text=cause.kind.remedy,
+        change=SiteChange(edits=tuple(edits)),
+        text=text,
         is_verified=False,
-        steps=(FixStep(device=device, text=cause.kind.remedy, commands=cause.commands, undo=cause.undo),),
-        remaining=tuple(_on_other_hosts(cause, {device})),
+        steps=tuple(steps),
+        remaining=tuple(_on_other_hosts(cause, set(hosts))),
     )
 
 

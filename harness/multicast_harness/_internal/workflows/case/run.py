@@ -8,6 +8,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.review.limits import harmless_rate_limits
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.firewall_findings import (
@@ -30,13 +31,14 @@ from multicast_harness._internal.site.changes import SiteChange
 from multicast_harness._internal.terminal import replace_unprintable
 from multicast_harness._internal.workflows.case.forecast import without_guessed_snooping
 from multicast_harness._internal.workflows.case.incident.selection import has_probable_cause, past_incident
+from multicast_harness._internal.workflows.case.proposals import Proposal
 from multicast_harness._internal.workflows.case.reading import (
     Reading,
     apply_rules,
     is_only_configuration,
     require_health,
 )
-from multicast_harness._internal.workflows.case.recommendation import recommend_fix
+from multicast_harness._internal.workflows.case.recommendation import causes_to_fix, diagnosed_proposals
 from multicast_harness._internal.workflows.case.regression import NoScenarioError, regression_text
 from multicast_harness._internal.workflows.case.report import build_report
 from multicast_harness._internal.workflows.case.simulation import (
@@ -59,6 +61,7 @@ from multicast_harness._internal.workflows.valid_draft import (
 
 if TYPE_CHECKING:
     from multicast_harness._internal.workflows.case.incident.result import Replay
+    from multicast_harness._internal.workflows.case.ranking import Ranking
     from multicast_harness._internal.workflows.case.replica.replication import Replication
 
 _INTERRUPTED = "The lab was interrupted, so this diagnosis is a prediction of the rules and the model."
@@ -126,12 +129,14 @@ class Case:
             from multicast_harness._internal.workflows.case.incident.scenario import incident_scenario_text  # noqa: PLC0415  loads the lab code
 
             return incident_scenario_text(self.replay.fault, self.replay.remedy)
-        fix, replication = self.report.fix, self.replication
-        is_of_replica = fix is not None and fix.tested_in == "replica"
-        if replication and replication.investigation and (is_of_replica or replication.report.hypotheses):
+        replication = self.replication
+        tested = replication.fix(self.reading) if replication else None
+        if replication and replication.investigation and (tested or replication.report.hypotheses):
             from multicast_harness._internal.workflows.case.replica.scenario import replica_scenario_text  # noqa: PLC0415  loads the lab code
 
-            return replica_scenario_text(replication.investigation, self.report, self.fencing)
+            # The scenario contains the fix that the replica has run, even if the report extends it.
+            report = replace(self.report, fix=tested or self.report.fix)
+            return replica_scenario_text(replication.investigation, report, self.fencing)
         if self.replay is not None:
             raise NoScenarioError(f"the incident was not reproduced. {self.replay.report.text}")
         return regression_text(self.simulation, self.report)
@@ -186,7 +191,6 @@ def diagnose_site(
         index=index,
         observed=observed,
         simulation=simulation,
-        fix=recommend_fix(reading, simulation),
         within_s=within_s,
         on_progress=on_progress,
         on_preliminary=on_preliminary,
@@ -196,20 +200,19 @@ def diagnose_site(
 
 @dataclass(slots=True, kw_only=True)
 class _LabStages:
-    """The stages that follow the rules and the model. ``reading`` and ``fix`` are the result of those two."""
+    """The stages that follow the rules and the model. ``reading`` is the result of those two."""
 
     site: Site
     reading: Reading
     index: FactIndex
     observed: Symptom
     simulation: Simulation
-    fix: CaseFix | None
     within_s: float
     on_progress: OnProgress
     on_preliminary: Callable[[Case], None]
     _preliminary: Case | None = None
-    _completed: tuple[CaseFix | None, Reading] | None = None
-    """The result of ``_complete_fix`` for ``fix`` and ``reading``. It holds unless a lab changes them."""
+    _ranking: Ranking | None = None
+    """The evaluated proposals, which the preliminary and the final result share."""
 
     def run(self, lab_within_s: float | None) -> Case:
         """Replay a past incident or restore the hosts, if necessary. Raises CaseInterrupt after Ctrl-C."""
@@ -227,8 +230,10 @@ class _LabStages:
         return case
 
     def _experiment(self, lab_within_s: float | None) -> Case:
-        site, reading, fix = self.site, self.reading, self.fix
-        is_unverified = fix is None or not fix.is_verified
+        site, reading = self.site, self.reading
+        proposals = diagnosed_proposals(reading, self.simulation)
+        verified = next((proposal for proposal in proposals if proposal.fix.is_verified), None)
+        is_unverified = verified is None
         replication = replay = None
         incident = past_incident(self.index.timeline, self.observed)
         if incident is not None and is_unverified:
@@ -246,7 +251,12 @@ class _LabStages:
         has_snapshots = bool(reading.material.inputs.snapshots)
         before_lab = partial(self._announce, replay)
         needs_replica = has_snapshots and not (replay is not None and replay.ends_search)
-        if needs_replica and (is_unverified or (fix is not None and fix.remaining)):
+        is_complete = (
+            verified is not None
+            and not verified.fix.remaining
+            and all(cause in verified.causes for cause in causes_to_fix(reading))
+        )
+        if needs_replica and not is_complete:
             from multicast_harness._internal.workflows.case.replica.replication import replicate  # noqa: PLC0415  loads the lab code
 
             replication = replicate(
@@ -254,29 +264,39 @@ class _LabStages:
             )
         if replication is not None:
             reading = replication.with_causes(reading)
-            fix = replication.fix(reading) or fix
         elif lab_within_s != 0 and has_snapshots and reading.exit_code is ExitCode.UNVERIFIED:
             from multicast_harness._internal.workflows.case.replica.clearance import evaluate_rules  # noqa: PLC0415  loads the lab code
 
             reading, replication = evaluate_rules(site, reading, self.on_progress, lab_within_s, before_lab)
-        return self._conclude(reading, fix, replay, replication)
+        return self._conclude(reading, replay, replication)
 
     def _announce(self, replay: Replay | None) -> None:
         """Report the result of the rules and the model, before the first lab starts."""
         if self._preliminary is None:
-            self._preliminary = self._conclude(self.reading, self.fix, replay, None)
+            self._preliminary = self._conclude(self.reading, replay, None)
             self.on_preliminary(self._preliminary)
 
-    def _conclude(
-        self, reading: Reading, fix: CaseFix | None, replay: Replay | None, replication: Replication | None
-    ) -> Case:
+    def _choose_fix(
+        self, reading: Reading, replication: Replication | None
+    ) -> tuple[CaseFix | None, Reading]:
+        """Return the fix as edits of the site's files, and the diagnosis with any fault that it implies."""
+        may_search = bool(self.within_s)
+        if not reading.faults and not (may_search and is_only_configuration(reading.material)):
+            return None, reading
+        from multicast_harness._internal.workflows.case import choice  # noqa: PLC0415  loads the change check
+
+        proposals = diagnosed_proposals(reading, self.simulation)
+        if replication is not None and (tested := replication.fix(reading)):
+            proposals.insert(0, Proposal(fix=tested, causes=_same_causes(reading)))
+        self._ranking = self._ranking or choice.create_ranking(self.site, reading, may_search=may_search)
+        fix, findings = choice.choose_fix(proposals, self._ranking, reading, self.simulation)
+        if findings and not reading.faults:
+            reading = apply_rules(reading.material, predicted=tuple(findings))
+        return fix, reading
+
+    def _conclude(self, reading: Reading, replay: Replay | None, replication: Replication | None) -> Case:
         simulation, index = self.simulation, self.index
-        complete = partial(_complete_fix, fix, self.site, reading, simulation, may_search=bool(self.within_s))
-        if reading is self.reading and fix is self.fix:
-            self._completed = self._completed or complete()
-            fix, reading = self._completed
-        else:
-            fix, reading = complete()
+        fix, reading = self._choose_fix(reading, replication)
         fix = fix if replay is None else replay.complete_fix(fix)
         report = build_report(reading, index.timeline, self.observed, simulation.reproduction, fix)
         # The diagnosis summarises these lines in one assumption.
@@ -300,27 +320,9 @@ class _LabStages:
         )
 
 
-def _complete_fix(
-    fix: CaseFix | None, site: Site, reading: Reading, simulation: Simulation, *, may_search: bool
-) -> tuple[CaseFix | None, Reading]:
-    """Return the fix as edits of the site's files, and the diagnosis with any fault that the fix implies."""
-    is_static = is_only_configuration(reading.material)
-    if fix is not None and fix.change.is_manual and may_search and not is_static:
-        from multicast_harness._internal.workflows.case.configured_faults import fix_from_needs  # noqa: PLC0415  loads the change check
-
-        fix = fix_from_needs(simulation, site, reading) or fix
-    if fix is not None and not fix.change.is_manual:
-        from multicast_harness._internal.workflows.case.change import with_applied_change  # noqa: PLC0415  loads the editors
-
-        fix = with_applied_change(fix, site)
-    if may_search and (reading.faults or is_static):
-        from multicast_harness._internal.workflows.case.peer_fix import find_peer_fix  # noqa: PLC0415  loads the change check
-
-        if found := find_peer_fix(fix, site, reading):
-            fix, finding = found
-            if not reading.faults:
-                reading = apply_rules(reading.material, predicted=(finding,))
-    return fix, reading
+def _same_causes(reading: Reading) -> tuple[Cause, ...]:
+    """Return the first cause, and the other settings that the same experiments have found."""
+    return tuple(cause for cause in reading.faults if cause.key == reading.faults[0].key)
 
 
 def _simulate(

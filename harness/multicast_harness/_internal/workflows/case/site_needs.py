@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import Interface
 from multicast_harness._internal.errors import HarnessError
@@ -14,7 +14,7 @@ from multicast_harness._internal.ingest.edited_archives import apply_edits
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.changes import SiteChange
 from multicast_harness._internal.site.names import match_device_name
-from multicast_harness._internal.workflows.needs.assessment import Assessment, NeedResult
+from multicast_harness._internal.workflows.needs.assessment import Assessment, NeedResult, Pair
 from multicast_harness._internal.workflows.needs.catalogue import QUORUM, SSH
 from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.needs.evidence import listing_of
@@ -25,6 +25,33 @@ from multicast_harness._internal.workflows.planned.folder import planned_site
 
 _NOT_DIAGNOSED = frozenset({QUORUM, SSH, "api"})
 """Quorum follows from the links, and a healthy cluster may block the management ports on purpose."""
+
+
+_Item = tuple[str, Pair | None]
+"""The name of a need, with one of its senders and receivers, or with None for the whole need."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class NeedEffect:
+    """The effect of a change. ``restored`` is empty if the change impairs a need or cannot be evaluated.
+
+    ``unmet`` holds the diagnosed needs that are still not healthy afterwards.
+    """
+
+    restored: frozenset[_Item] = frozenset()
+    unmet: tuple[NeedResult, ...] = ()
+    impairs_need: bool = False
+    detaches_access_list: bool = False
+
+    @property
+    def diagnosed(self) -> frozenset[_Item]:
+        """The restored parts of the needs whose failure counts as a fault."""
+        return frozenset(item for item in self.restored if item[0] not in _NOT_DIAGNOSED)
+
+    @property
+    def needs(self) -> set[str]:
+        """The names of the needs that are restored completely."""
+        return {name for name, pair in self.restored if pair is None}
 
 
 class SiteNeeds:
@@ -46,43 +73,37 @@ class SiteNeeds:
         self.state = self.versions.states[0]
         self._unplugged = _unusual_cards(self.state, isolated)
         self._needs = self._assess(self.state)
-        self._restored: dict[str, list[str] | None] = {}
-        self.unmet = {
-            name: need
-            for name, need in self._needs.items()
-            if need.health is not Health.HEALTHY and name not in _NOT_DIAGNOSED
-        }
+        self.unmet = _unmet(self._needs)
 
-    def restored_needs(self, applied: SiteChange) -> list[str]:
-        """Return all needs that an applied change makes healthy. There are none if it impairs a need."""
-        return self._result(applied) or []
-
-    def impairs_need(self, applied: SiteChange) -> bool:
-        """Return whether an applied change makes a need worse, so that its rehearsal would not pass."""
-        return self._result(applied) is None
-
-    def _result(self, applied: SiteChange) -> list[str] | None:
-        key = repr(applied.edits)
-        if key not in self._restored:
-            self._restored[key] = self._evaluate(applied)
-        return self._restored[key]
-
-    def _evaluate(self, applied: SiteChange) -> list[str] | None:
+    def restored_needs(self, applied: SiteChange) -> NeedEffect:
+        """Return the needs that an applied change makes healthy, completely or between some nodes."""
         if applied.obstacles:
-            return []
+            return NeedEffect()
         try:
-            versions = resolve_versions(apply_edits(self.site, planned_site(applied, self.site)))
+            state = resolve_versions(apply_edits(self.site, planned_site(applied, self.site))).states[1]
         except HarnessError:
-            return []
-        after = self._assess(versions.states[1])
-        restored = []
+            return NeedEffect()
+        after = self._assess(state)
+        restored: set[_Item] = set()
         for name, need in after.items():
             before = self._needs.get(name)
             if need.is_worse_than(before):
-                return None
-            if before and before.health is not Health.HEALTHY and need.health is Health.HEALTHY:
-                restored.append(name)
-        return restored
+                return NeedEffect(impairs_need=True)
+            if before is None or before.health is Health.HEALTHY:
+                continue
+            restored.update((name, pair) for pair in before.pairs if pair not in need.pairs)
+            if need.health is Health.HEALTHY:
+                restored.add((name, None))
+        return NeedEffect(
+            restored=frozenset(restored),
+            unmet=tuple(_unmet(after).values()),
+            detaches_access_list=_count_access_lists(state) < _count_access_lists(self.state),
+        )
+
+    def improved_by(self, effect: NeedEffect) -> list[NeedResult]:
+        """Return the original results of the diagnosed needs that a change restores, at least in part."""
+        names = {name for name, _ in effect.diagnosed}
+        return [need for name, need in self.unmet.items() if name in names]
 
     def _assess(self, state: SiteState) -> Mapping[str, NeedResult]:
         if self._listed is not None:
@@ -96,6 +117,20 @@ class SiteNeeds:
         listing = listing_of(host.name, self._listed or (), self.site)
         unplugged = {card.name for card in self._unplugged if card.host == host.name}
         return replace(host, down=host.down | unplugged | unusable_interfaces(host, listing, self.state))
+
+
+def _unmet(needs: Mapping[str, NeedResult]) -> dict[str, NeedResult]:
+    failing = {name: need for name, need in needs.items() if need.health is not Health.HEALTHY}
+    return {name: need for name, need in failing.items() if name not in _NOT_DIAGNOSED}
+
+
+def _count_access_lists(state: SiteState) -> int:
+    """Return the number of access lists that are attached to the ports of all switches."""
+    count = 0
+    for switch in state.switches.values():
+        for port in (*switch.device.ports.values(), *switch.device.lags.values()):
+            count += bool(port.acl_in) + bool(port.acl_out)
+    return count
 
 
 def _unusual_cards(state: SiteState, nodes: Collection[str]) -> list[Card]:

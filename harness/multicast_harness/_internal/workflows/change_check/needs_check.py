@@ -23,6 +23,7 @@ from multicast_harness._internal.workflows.needs.catalogue import list_needs
 from multicast_harness._internal.workflows.needs.cluster_versions import NoClusterError
 from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.needs.flows import NamedFlow
+from multicast_harness._internal.workflows.needs.lost_multicast import with_lost_multicast
 from multicast_harness._internal.workflows.needs.reloading import (
     reload_rejection,
 )
@@ -149,7 +150,8 @@ class NeedsCheck:
     def __init__(self, cablings: Cablings, source: str, options: NeedOptions) -> None:
         self.cablings, self._versions, self.source = cablings, cablings.versions, source
         self._order_check, self._requires_healthy = options.order_check, options.require_healthy
-        self.old, self.new = with_listed_interfaces(self._versions.states, cablings.old_site)[:2]
+        listed = with_listed_interfaces(self._versions.states, cablings.old_site)
+        self.old, self.new = with_lost_multicast(listed, cablings.old_site)[:2]
         self.before, self.after = Assessment(self.old), Assessment(self.new)
         self._old_config, self._new_config = self.old.config, self.new.config
         self._validate_ignored_needs()

@@ -108,6 +108,8 @@ class Assessment:
         is_snooped = connection.group is not None and connection.protocol == UDP
         # The path is known if the outcome is not broken, and at most a firewall rule is uncertain.
         has_path = traced.health is not Health.BROKEN and bool(traced.mtu or traced.place)
+        if is_snooped and has_path and self.state.setting.drops_multicast:
+            return ConnectionOutcome(Health.BROKEN, "the output of the nodes shows that multicast is lost")
         needs_simulation = is_snooped and has_path and self.state.setting.simulates_snooping
         if not needs_simulation:
             return traced

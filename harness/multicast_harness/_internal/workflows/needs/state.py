@@ -88,6 +88,8 @@ class RolloutSetting:
     """The profiles that replace the built-in profiles of some switches."""
     simulates_snooping: bool = True
     """Whether the needs include the effects of snooping. The change check omits them in its orders."""
+    drops_multicast: bool = False
+    """Whether the archives show that the network loses corosync's multicast, although no file explains it."""
 
 
 @dataclass(frozen=True, eq=False, kw_only=True)

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from itertools import pairwise
 from pathlib import Path
 
 from multicast_harness._internal.ingest.bundles import STDIN, InputFileError
@@ -12,6 +13,7 @@ from multicast_harness._internal.ingest.configs.linux.firewalld_files import Inv
 from multicast_harness._internal.ingest.load import Site, load_site
 from multicast_harness._internal.secrets import redact
 from multicast_harness._internal.site.changes import (
+    START_COROSYNC,
     CommandStatus,
     FilePatch,
     HostCommands,
@@ -37,7 +39,7 @@ def apply_change(change: SiteChange, site: Site) -> SiteChange:
     files = PlannedFiles(site)
     edits: list[SiteEdit] = []
     problems = list(change.problems)
-    for written in change.edits:
+    for written in _joined(change.edits):
         edit = with_bond_name(written, site) if isinstance(written, HostCommands) else written
         try:
             if isinstance(edit, FilePatch):
@@ -59,7 +61,10 @@ def apply_change(change: SiteChange, site: Site) -> SiteChange:
         edits += list(files.patches())
     except (NoPatchError, InputFileError) as error:
         problems.append(str(error))
-    if not problems and all(isinstance(edit, HostCommands) for edit in edits):
+    edits = _joined_commands(edits)
+    on_hosts = [edit for edit in edits if isinstance(edit, HostCommands)]
+    only_starts = bool(on_hosts) and all(edit.commands == (START_COROSYNC,) for edit in on_hosts)
+    if not problems and len(on_hosts) == len(edits) and not only_starts:
         problems.append(_RUNNING_STATE_ONLY)
     if STDIN in site.arguments:
         problems.append("a part of the input is not a file")
@@ -81,13 +86,42 @@ def load_unchanged(checksums: Mapping[str, str], options: SiteOptions) -> Site:
     return site
 
 
+def _joined(edits: Sequence[SiteEdit]) -> list[SiteEdit]:
+    """Return one patch for each file, and then the other edits, which would otherwise shift its lines."""
+    patches: dict[str, FilePatch] = {}
+    others: list[SiteEdit] = []
+    for edit in edits:
+        if isinstance(edit, FilePatch):
+            earlier = patches.get(edit.file, edit)
+            patches[edit.file] = replace(earlier, hunks=tuple(sorted({*earlier.hunks, *edit.hunks})))
+        elif edit not in others:
+            others.append(edit)
+    return [*patches.values(), *_joined_commands(others)]
+
+
+def _joined_commands(edits: Sequence[SiteEdit]) -> list[SiteEdit]:
+    """Join the commands for each switch, provided that they have the same status."""
+    joined: dict[object, SiteEdit] = {}
+    for index, edit in enumerate(edits):
+        key = (edit.device, edit.status) if isinstance(edit, SwitchCommands) else index
+        first = joined.setdefault(key, edit)
+        if first is not edit and isinstance(first, SwitchCommands) and isinstance(edit, SwitchCommands):
+            joined[key] = first.followed_by(edit)
+    return list(joined.values())
+
+
 def _apply_patch(files: PlannedFiles, patch: FilePatch) -> None:
+    for first, second in pairwise(patch.hunks):
+        if first.start + len(first.removed) > second.start:
+            raise NoPatchError(f"two parts of the fix change line {second.start + 1} of {patch.file}")
     member = next(member for member in files.members if member.name == patch.file)
     files.update(member, apply_hunks(files.text(member), patch.hunks), patch.device)
 
 
 def _make_permanent(files: PlannedFiles, edit: HostCommands) -> None:
     """Edit the files from which a host loads the settings that some commands change. Raises NoPatchError."""
+    if edit.commands == (START_COROSYNC,):
+        return
     if edit.lasting_path:
         firewalls.patch_proxmox_file(files, edit.device, edit.lasting, edit.lasting_path)
         return

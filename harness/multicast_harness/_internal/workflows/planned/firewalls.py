@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from itertools import pairwise
 
 from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.ingest.bundles.service_files import firewalld_item
 from multicast_harness._internal.ingest.rule_files import rule_files
 from multicast_harness._internal.site.firewall import RuleLine, parse_rule_lines
 from multicast_harness._internal.site.openings import Manager
@@ -23,6 +24,12 @@ RULE_FILES = {
 """Matches the files from which each tool loads its rules at boot."""
 CLUSTER_FILE, _HOST_FILE = "/etc/pve/firewall/cluster.fw", "/etc/pve/local/host.fw"
 _PROXMOX_OPTIONS = {"--dest": "-dest", "--proto": "-p", "--dport": "-dport", "--sport": "-sport"}
+
+
+def is_firewall_file(path: str) -> bool:
+    """Return whether a path on a host is that of a rule file, or of a file of firewalld or Proxmox VE."""
+    is_rule_file = any(re.fullmatch(pattern, path) for pattern in RULE_FILES.values())
+    return is_rule_file or path.endswith(".fw") or bool(firewalld_item(path))
 
 
 def patch_rule_file(files: PlannedFiles, host: str, argv: Argv) -> None:

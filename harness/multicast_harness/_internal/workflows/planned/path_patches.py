@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import posixpath
 from collections.abc import Iterator
 from contextlib import suppress
+from dataclasses import replace
 from itertools import permutations, product
 
 from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.ingest.node_firewalls import SiteFirewalls
 from multicast_harness._internal.site.changes import FilePatch
 from multicast_harness._internal.site.openings import Opening, proxmox_file_rule
 from multicast_harness._internal.workflows.needs.assessment import Assessment
@@ -22,15 +25,7 @@ _Proposal = tuple[str, str, tuple[FilePatch, ...]]
 """The node, which is empty for a file of the whole cluster, the description of a change, and its patches."""
 
 
-def path_patches(site: Site, state: SiteState) -> Iterator[_Proposal]:
-    """Yield the routes that a mesh lacks, and rules for the files of the Proxmox VE firewall."""
-    with suppress(NoPatchError):
-        yield from _mesh_routes(site, state)
-    with suppress(NoPatchError):
-        yield from _proxmox_rules(site, state)
-
-
-def _mesh_routes(site: Site, state: SiteState) -> Iterator[_Proposal]:
+def mesh_routes(site: Site, state: SiteState) -> Iterator[_Proposal]:
     """Yield a route to each peer through each card of a routed mesh whose far end no route shows."""
     cabled = state.setting.direct_cables
     for node, peer in permutations(state.files, 2):
@@ -45,13 +40,24 @@ def _mesh_routes(site: Site, state: SiteState) -> Iterator[_Proposal]:
                 and address in own.value.network
             ):
                 files = PlannedFiles(site)
-                patch_network(files, node, [["ip", "route", "add", str(address), "dev", own.interface]], [])
-                yield node, f"route {address} through {own.interface} on {node}", tuple(files.patches())
+                with suppress(NoPatchError):
+                    patch_network(
+                        files, node, [["ip", "route", "add", str(address), "dev", own.interface]], []
+                    )
+                    yield node, f"route {address} through {own.interface} on {node}", tuple(files.patches())
 
 
-def _proxmox_rules(site: Site, state: SiteState) -> Iterator[_Proposal]:
-    """Yield rules that accept corosync's packets in each file that drops them, first only inbound."""
-    assessment = Assessment(state)
+def proxmox_rules(site: Site, state: SiteState) -> Iterator[_Proposal]:
+    """Yield rules that accept corosync's packets in each file that drops them, in one or both directions.
+
+    Raises NoPatchError.
+    """
+    if not any(member.name.endswith(".fw") for member in PlannedFiles(site).members):
+        return
+    # A listing of the loaded rules does not show from which file a rule comes.
+    configured = SiteFirewalls(site, list(state.hosts), prefer_files=True)
+    firewalls = {name: configured.of(name) for name in state.firewalls}
+    assessment = Assessment(replace(state, firewalls=firewalls, shared_firewall=configured.shared))
     openings: dict[str, dict[Opening, None]] = {}
     for need in corosync_needs(state):
         peers = tuple(sorted({str(connection.destination) for connection in need.connections}))
@@ -67,10 +73,11 @@ def _proxmox_rules(site: Site, state: SiteState) -> Iterator[_Proposal]:
                 )
                 openings.setdefault(place[0], {})[opening] = None
     for name, blocked in openings.items():
-        for directions in (("in",), ("in", "out")):
+        for directions in (("in",), ("out",), ("in", "out")):
             files = PlannedFiles(site)
             owners = (node for node in state.files if any(own.name == name for own in files.of_host(node)))
             node, path = ("", CLUSTER_FILE) if name.endswith("cluster.fw") else (next(owners, ""), "")
             rules = [proxmox_file_rule(opening, way) for way in directions for opening in blocked]
             patch_proxmox_file(files, node or ALL_NODES, rules, path)
-            yield node, f"accept the packets of corosync at the top of {name}", tuple(files.patches())
+            file = f"host.fw on {node}" if node else posixpath.basename(name)
+            yield node, f"accept the packets of corosync at the top of {file}", tuple(files.patches())

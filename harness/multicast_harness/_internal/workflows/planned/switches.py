@@ -32,12 +32,12 @@ from multicast_harness._internal.workflows.emit.differences import (
     write_change,
 )
 from multicast_harness._internal.workflows.emit.ios_releases import has_unified_mtu
-from multicast_harness._internal.workflows.planned.files import PlannedFiles, unknown_lines
-from multicast_harness._internal.workflows.planned.switch_edits import (
+from multicast_harness._internal.workflows.emit.text_edits import (
     access_list_edits,
     text_edits,
     with_appended_commands,
 )
+from multicast_harness._internal.workflows.planned.files import PlannedFiles, unknown_lines
 
 _USUAL_PREFIX = 24
 

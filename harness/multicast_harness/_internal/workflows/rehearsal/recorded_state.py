@@ -14,6 +14,7 @@ from multicast_harness._internal.ingest.draft.site_network.hosts import Host, Po
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 from multicast_harness._internal.site.names import match_device_name
+from multicast_harness._internal.workflows.needs.lost_multicast import with_lost_multicast
 from multicast_harness._internal.workflows.needs.running_state import with_daemons, with_listed_interfaces
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.needs.versions import Versions
@@ -31,7 +32,7 @@ def with_recorded_state(versions: Versions, old: Site) -> Versions:
     """Return the versions with the state that the archives of OLD record for each host."""
     host_names = list(versions.states[0].hosts)
     recorded = _recorded_states(old, host_names)
-    states = with_listed_interfaces(versions.states, old)
+    states = with_lost_multicast(with_listed_interfaces(versions.states, old), old)
     old_state, *later_states = [_with_recorded_hosts(state, recorded) for state in states]
     return replace(versions, states=(with_daemons(old_state, old), *later_states))
 

@@ -137,6 +137,7 @@ class RehearsalScenario:
         stopped_nodes = [node for node in self.nodes if node not in start.running]
         timeline: list[Section] = [OneLine(at="0s", power_off=name) for name in switches_off]
         timeline += [OneLine(at="0s", stop_corosync=node) for node in stopped_nodes]
+        timeline += self._multicast_losses()
         timeline += _ageing_steps(self.slots[0])
         for number, slot in enumerate(self.slots[1:], 1):
             timeline += self._steps(number, slot)
@@ -144,6 +145,16 @@ class RehearsalScenario:
             # Only in a scenario with this step do all ports follow the tags and carriers of the hosts.
             timeline.insert(0, OneLine(at="0s", configure={}))
         return timeline
+
+    def _multicast_losses(self) -> Iterator[Section]:
+        """Yield the steps that make the nodes' cables drop multicast, if the archives show such a loss."""
+        if not self._setting.drops_multicast:
+            return
+        nodes = self._network.section(self._states[0])["nodes"]
+        for name in self.nodes:
+            for card, nic in nodes[name]["nics"].items():
+                ends = [f"{name}.{card}", nic["on"]]
+                yield OneLine(at="0s", impair={"between": ends, "loss": "100%", "only": "multicast"})
 
     def _initial_network(self, start: SiteState) -> Section:
         """Return the network section, and record the blocks that give each host its initial state."""

@@ -49,7 +49,7 @@ def replica_fix(
     notes = [*findings.doubts, *_notes(investigation)]
     return CaseFix(
         change=SiteChange(edits=(*switch_edits, *host_edits(on_hosts, members))),
-        text=fix_text(findings.corrections),
+        text=fix_text(findings.corrections, investigation.replica.application.daemon_hosts),
         is_verified=decision.is_passed,
         tested_in="replica",
         steps=(*switch_steps, *fix_steps(on_hosts), *_restarts(investigation)),
@@ -72,16 +72,14 @@ def _doubts(investigation: Investigation, *, is_conclusive: bool) -> Iterator[ob
 
 
 def _remaining_faults(investigation: Investigation, others: Sequence[Cause]) -> Iterator[str]:
-    """Describe the faults that the replica does not contain, and that its fix therefore leaves."""
+    """Describe the faults that the experiments show outside the replica, and that its fix leaves."""
     nodes = join_names(investigation.disconnected)
     unreachable = f"the quorum server remains unreachable from {nodes}, so the cluster lacks its vote"
     has_reported_server = False
     for cause in others:
-        title = cause.title
         if nodes and cause.key == NO_VOTE_KEY:
-            title = unreachable
             has_reported_server = True
-        yield f"{title}; to fix it, {cause.kind.remedy}"
+            yield f"{unreachable}; to fix it, {cause.kind.remedy}"
     if nodes and not has_reported_server:
         yield unreachable
     elif not others and needs_further_fault(investigation):

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.reporting.case import FixStep
 from multicast_harness._internal.terminal import replace_unprintable
+from multicast_harness._internal.workflows.case.proposals import group_by_nodes
 from multicast_harness._internal.workflows.replica.kernel_state.model import (
     DeviceChange,
     LastingChange,
@@ -41,14 +42,13 @@ def remedy(suspect: Suspect, change: DeviceChange | None = None) -> str:
     return replace_unprintable(text)
 
 
-def fix_text(corrections: Sequence[tuple[Suspect, DeviceChange]]) -> str:
-    """Return the phrase that summarises a whole fix."""
+def fix_text(corrections: Sequence[tuple[Suspect, DeviceChange]], nodes: Collection[str] = ()) -> str:
+    """Return the phrase that summarises a whole fix. Equal changes on several ``nodes`` are merged."""
     phrases = [replace_unprintable(lasting.text) for lasting in _shared_changes(corrections)]
     for suspect, change in corrections:
         if not _is_shared(change):
             phrases.append(remedy(suspect, change))
-    distinct_phrases = dict.fromkeys(phrases)
-    return "; also ".join(distinct_phrases)
+    return "; also ".join(group_by_nodes(phrases, nodes))
 
 
 def fix_steps(corrections: Sequence[tuple[Suspect, DeviceChange]]) -> list[FixStep]:

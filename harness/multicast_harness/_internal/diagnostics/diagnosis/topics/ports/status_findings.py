@@ -100,25 +100,6 @@ def _weight(case: FactIndex, port: UsedPort) -> Weight | None:
     return Weight.POINTS if port.is_exact and not port.is_redundant else Weight.SUGGESTS
 
 
-def _is_junos(switch: SwitchEvidence, port: str) -> bool:
-    """Return whether a switch runs Junos. Without a configuration, a port name such as ge-0/0/1 shows it."""
-    if switch.platform:
-        return switch.platform.startswith("junos")
-    return port[:1].islower() and not port.startswith("port-channel")
-
-
-def _enable(switch: SwitchEvidence, port: str, reason: str) -> str:
-    """Return the instruction that takes a port out of the error-disabled state."""
-    if not _is_junos(switch, port):
-        return f"`shutdown` and `no shutdown` under `interface {port}`"
-    has_els = switch.platform != "junos"
-    if reason == "bpdu-guard":
-        command = "error bpdu" if has_els else "ethernet-switching bpdu-error"
-    else:
-        command = "ethernet-switching recovery-timeout" if has_els else "ethernet-switching port-error"
-    return f"`clear {command} interface {port}`"
-
-
 def _disabled_finding(
     switch: SwitchEvidence, site: FaultSite, reports: tuple[Report, ...], *, is_current: bool
 ) -> RuleFinding:
@@ -138,7 +119,7 @@ def _disabled_finding(
         command, tells = f"show interface status {state}", "the last column states the reason"
         remedy = f"remove the reason that `{command}` states"
     if is_current:
-        remedy += f", then re-enable {site.port} on {switch.name} with {_enable(switch, site.port, key)}"
+        remedy += f", then re-enable {site.port} on {switch.name}"
     else:
         remedy += f", so that {switch.name} does not disable {site.port} again"
     return RuleFinding(
@@ -186,9 +167,7 @@ def find_shut_down_ports(case: FactIndex) -> Iterator[Graded]:
     for failed in case.derived(failed_ports):
         if failed.state is PortState.SHUT_DOWN:
             port, text = failed.port, f"{failed.port.describe()} is shut down"
-            is_junos = _is_junos(failed.switch, port.port)
-            command = f"delete interfaces {port.port} disable" if is_junos else "no shutdown"
-            remedy = f"enable {port.port} on {port.switch} with `{command}`"
+            remedy = f"enable {port.port} on {port.switch}"
             finding = RuleFinding(text=text, facts=failed.reports, site=port.site, title=text, remedy=remedy)
             yield _weight(case, port), finding
 

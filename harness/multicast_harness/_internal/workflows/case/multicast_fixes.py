@@ -1,0 +1,85 @@
+"""Propose the workarounds for lost multicast: a querier on the nodes' bridges, and a unicast transport."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from dataclasses import replace
+
+from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause, Level
+from multicast_harness._internal.diagnostics.diagnosis.topics.simulation import QUERIER_CAUSES
+from multicast_harness._internal.ingest.draft.hosts.uplinks import uplink_at
+from multicast_harness._internal.reporting.case import FixStep
+from multicast_harness._internal.site.changes import HostCommands
+from multicast_harness._internal.workflows.case.proposals import Proposal, describe_nodes, propose
+from multicast_harness._internal.workflows.case.site_needs import SiteNeeds
+from multicast_harness._internal.workflows.needs.lost_multicast import shows_lost_multicast
+from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses
+from multicast_harness._internal.workflows.planned.files import NoPatchError, PlannedFiles
+from multicast_harness._internal.workflows.planned.unicast import change_transport, unicast_transports
+
+_FILTERED = "all-multicast-filtered"
+_IN_THE_NETWORK = (*QUERIER_CAUSES, _FILTERED, "port-filters-igmp", "port-filters-multicast")
+_HYPOTHESIS = "replica-hypothesis"
+_QUERIER_OPTIONS = ("mcast_query_use_ifaddr", "mcast_querier")
+_RESTART = "nodes with different transports cannot communicate, so corosync must restart on all nodes at once"
+
+
+def workarounds(needs: SiteNeeds, causes: Sequence[Cause]) -> Iterator[Proposal]:
+    """Yield the workarounds for those of some causes that stop multicast in the network, best first."""
+    state = needs.state
+    # A symptom or a hypothesis counts only if the archives show that nothing but multicast is lost.
+    is_observed = shows_lost_multicast(state, needs.site)
+    avoided = []
+    for cause in causes:
+        is_vague = cause.kind.level is not Level.CAUSE or cause.key == _HYPOTHESIS
+        if cause.key in _IN_THE_NETWORK or (is_vague and is_observed):
+            avoided.append(cause)
+    if not avoided or not state.config.transport.needs_multicast:
+        return
+    notes = [_describe_alternative(cause) for cause in avoided if cause.key in QUERIER_CAUSES]
+    proposals: list[Proposal] = []
+    if needs.unmet:  # Otherwise, the needs cannot show whether a querier helps.
+        proposals += _bridge_queriers(state)
+    if needs.unmet or is_observed or avoided[0].key == _FILTERED:
+        proposals += _transports(needs)
+    for proposal in proposals:
+        fix = replace(proposal.fix, notes=(*proposal.fix.notes, *notes))
+        yield replace(proposal, fix=fix, causes=tuple(avoided))
+
+
+def _describe_alternative(cause: Cause) -> str:
+    return f"no change to a switch could be written; if you can configure it, {cause.kind.remedy} instead"
+
+
+def _bridge_queriers(state: SiteState) -> Iterator[Proposal]:
+    """Yield a querier on each bridge below a ring address, so that one remains if a node fails."""
+    edits = []
+    for node, config in state.files.items():
+        configuration, address = state.hosts[node].configuration, link_addresses(config, node).get(0)
+        uplink = uplink_at([configuration], str(address)) if configuration and address else None
+        if uplink is not None and uplink.bridge is not None:
+            start = f"ip link set dev {uplink.bridge.name} type bridge"
+            # A bridge sends no queries while its snooping is disabled.
+            commands = [f"{start} {option} 1" for option in ("mcast_snooping", *_QUERIER_OPTIONS)]
+            undo = [f"{start} {option} 0" for option in reversed(_QUERIER_OPTIONS)]
+            edits.append(HostCommands(device=node, commands=tuple(commands), undo=tuple(undo)))
+    if not edits:
+        return
+    text = "enable the querier of the bridge"
+    proposal = propose(f"{text} on {describe_nodes([edit.device for edit in edits], state.files)}", edits)
+    steps = (FixStep(device=edit.device, text=text, commands=edit.commands, undo=edit.undo) for edit in edits)
+    yield replace(proposal, fix=replace(proposal.fix, steps=tuple(steps)))
+
+
+def _transports(needs: SiteNeeds) -> Iterator[Proposal]:
+    state = needs.state
+    for transport in unicast_transports(needs.site, state.config):
+        files = PlannedFiles(needs.site)
+        with suppress(NoPatchError):
+            change_transport(files, state.config, transport)
+            nodes = describe_nodes(state.files, state.files)
+            proposal = propose(
+                f"change corosync to the unicast transport {transport} on {nodes}", files.patches()
+            )
+            yield replace(proposal, fix=replace(proposal.fix, notes=(_RESTART,)))

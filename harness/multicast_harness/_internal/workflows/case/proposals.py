@@ -1,0 +1,72 @@
+"""The form in which the model, the rules, the needs, the peers and a replica propose a fix."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator
+from dataclasses import dataclass
+
+from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause, FaultSite
+from multicast_harness._internal.diagnostics.diagnosis.topics.simulation import ModelFinding
+from multicast_harness._internal.reporting.case import CaseFix, FixStep
+from multicast_harness._internal.site.changes import FilePatch, SiteChange, SiteEdit
+from multicast_harness._internal.text import join_names
+
+_NUMBERS = {2: "both", 3: "all three", 4: "all four", 5: "all five", 6: "all six"}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True, eq=False)
+class Proposal:
+    """A possible part of a fix. The change of ``fix`` has not been applied to the files yet.
+
+    ``causes`` holds the diagnosed causes that the change is meant to remove. ``origin`` is set if the change
+    corrects the file in which a fault originates. It names the node or port, and is empty for a shared file.
+    ``findings`` holds the faults that the files have if the change restores a need.
+    """
+
+    fix: CaseFix
+    causes: tuple[Cause, ...] = ()
+    origin: FaultSite | None = None
+    findings: tuple[ModelFinding, ...] = ()
+
+
+def propose(text: str, edits: Iterable[SiteEdit], origin: FaultSite | None = None) -> Proposal:
+    """Return a proposal that no simulation has tested."""
+    change = SiteChange(edits=tuple(edits))
+    fix = CaseFix(text=text, is_verified=False, steps=tuple(patch_steps(change)), change=change)
+    return Proposal(fix=fix, origin=origin)
+
+
+def patch_steps(change: SiteChange) -> Iterator[FixStep]:
+    """Yield a step with the changed lines of each file that a change patches."""
+    for patch in change.edits:
+        if not isinstance(patch, FilePatch):
+            continue
+        lines: list[str] = []
+        for hunk in patch.hunks:
+            lines += (f"- {line.strip()}" for line in hunk.removed)
+            lines += (f"+ {line.strip()}" for line in hunk.added)
+        text = f"edit {patch.path or patch.file}, and apply the configuration"
+        yield FixStep(device=patch.device, text=text, persist=tuple(lines))
+
+
+def describe_nodes(names: Collection[str], cluster: Collection[str]) -> str:
+    """Return a phrase for some nodes of a cluster, such as "pve1 and pve2" or "all three nodes"."""
+    if len(names) > 1 and set(names) == set(cluster):
+        return f"{_NUMBERS.get(len(names), f'all {len(names)}')} nodes"
+    return join_names(list(names))
+
+
+def group_by_nodes(clauses: Iterable[str], cluster: Collection[str]) -> list[str]:
+    """Merge the clauses that differ only in the name of one node."""
+    groups: dict[tuple[str, str], dict[str, None]] = {}
+    for clause in clauses:
+        words = clause.split(" ")
+        named = [word.rstrip(",") for word in words if word.rstrip(",") in cluster]
+        if len(named) != 1:
+            groups.setdefault((clause, ""), {})
+            continue
+        (node,) = named
+        position = [word.rstrip(",") for word in words].index(node)
+        before = "".join(f"{word} " for word in words[:position])
+        groups.setdefault((before, clause.removeprefix(before + node)), {})[node] = None
+    return [before + describe_nodes(nodes, cluster) + after for (before, after), nodes in groups.items()]
