@@ -22,6 +22,7 @@ from multicast_harness._internal.ingest.file_parser import digest_of
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import FLUSH_RULESET
 from multicast_harness._internal.site.firewall import Table
+from multicast_harness._internal.site.ufw_files import UFW_FILES, listing_after_reload
 
 _SHARED_FOLDER, _NODE_FOLDER = "/etc/pve/", "/etc/pve/local/"
 _SHARED_PATH_BY_LOCAL = {
@@ -37,6 +38,8 @@ _LISTINGS = {
     "/etc/sysconfig/ip6tables": "ip6tables-save",
     "/etc/nftables.conf": "nft list ruleset",
     "/etc/sysconfig/nftables.conf": "nft list ruleset",
+    UFW_FILES["iptables"]: "iptables-save",
+    UFW_FILES["ip6tables"]: "ip6tables-save",
 }
 """The command that lists the rules of each rule file, once they are loaded."""
 
@@ -170,13 +173,19 @@ def _without(site: Site, names: Collection[str], added: Sequence[Member] = ()) -
 def _with_loaded_rules(old: Site, new: Site, file: Member) -> tuple[Site, Site]:
     """Replace the listing of a host's rules in NEW with the result of loading an edited file."""
     old_file = _files_by_host(old).get((file.host, file.path))
-    new = replace(new, edited_rule_files=(*new.edited_rule_files, file))
-    if old_file is not None:
-        old = replace(old, edited_rule_files=(*old.edited_rule_files, old_file))
-
     command = _LISTINGS[file.path]
     old_listing = _find_listing(old, file.host, command)
     new_listing = _find_listing(new, file.host, command)
+    reloaded = None
+    if file.path in UFW_FILES.values():
+        if old_file is not None and new_listing is not None:
+            reloaded = listing_after_reload(new_listing.text(), old_file.text(), file.text())
+        if reloaded is None:
+            return old, new  # The change check reports that the file is not evaluated.
+
+    new = replace(new, edited_rule_files=(*new.edited_rule_files, file))
+    if old_file is not None:
+        old = replace(old, edited_rule_files=(*old.edited_rule_files, old_file))
     if old_listing is None or new_listing is None:
         # Without a listing, the host is assumed to have loaded each version of the file.
         if old_file is not None:
@@ -188,7 +197,7 @@ def _with_loaded_rules(old: Site, new: Site, file: Member) -> tuple[Site, Site]:
     new = _without_nft_view(new, file.host, listed_tables)
 
     # OLD keeps only the listing. In NEW, the loaded file replaces the listing and is paired with the old one.
-    text = _rules_after_loading(new, file, new_listing, old_file)
+    text = reloaded or _rules_after_loading(new, file, new_listing, old_file)
     loaded = replace(file, command=new_listing.command, kind=new_listing.kind).with_text(text)
     new = _without(new, {file.name, new_listing.name}, added=[loaded])
     listing_key = file_key(old, old_listing.name)

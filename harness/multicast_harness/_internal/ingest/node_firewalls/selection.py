@@ -31,6 +31,7 @@ from multicast_harness._internal.ingest.service_inputs import FirewalldFolder, i
 from multicast_harness._internal.site.firewall import IP_TOOLS, Table
 from multicast_harness._internal.site.host_files import HostFile
 from multicast_harness._internal.site.names import source_device
+from multicast_harness._internal.site.ufw_files import UFW_FILES
 
 _CLUSTER_PATH, _HOST_PATH = "/etc/pve/firewall/cluster.fw", "/etc/pve/local/host.fw"
 _USUAL_PATHS = {
@@ -137,7 +138,9 @@ class SiteFirewalls:
         path = path_in_tree(member)
         file = None if member.command else self._parsed.get(member.name)
         tool = loading_tool(file) if file else ""
-        if tool or _RULE_FILE.search(path):
+        # A file of ufw is only a part of a table, so it must not be loaded together with other files.
+        is_edited_ufw = path in UFW_FILES.values() and member in self._site.edited_rule_files
+        if tool or is_edited_ufw or _RULE_FILE.search(path):
             host = next((rules.host for rules in file.evidence.rules), "") if file else ""
             if found := self._owner(host or member.host, member.name):
                 found.rule_files[path or _USUAL_PATHS[tool]] = member

@@ -1,16 +1,31 @@
-"""Show the switch commands of a fix in the report, as their test has left them."""
+"""Present the edits of a change as the steps of a fix, with the switch commands that have been tested."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
+from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
+from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.reporting.case import CaseFix, FixStep
-from multicast_harness._internal.site.changes import CommandStatus, SiteChange, SwitchCommands
+from multicast_harness._internal.site.changes import (
+    CommandStatus,
+    FilePatch,
+    SiteChange,
+    SiteEdit,
+    SwitchCommands,
+)
+from multicast_harness._internal.workflows.case.proposals import Proposal
 from multicast_harness._internal.workflows.emit.site_change import describe_test
+from multicast_harness._internal.workflows.planned.apply import apply_change
 
 
-def with_applied_change(fix: CaseFix, change: SiteChange) -> CaseFix:
+def with_applied_change(fix: CaseFix, site: Site) -> CaseFix:
+    """Return a fix whose switch commands are tested, and whose change has the patches for the hosts."""
+    return with_tested_steps(fix, apply_change(fix.change, site))
+
+
+def with_tested_steps(fix: CaseFix, change: SiteChange) -> CaseFix:
     """Return a fix with the result of ``apply_change``, and with steps for the tested switch commands."""
     steps, notes = fix.steps, fix.notes
     for edit in change.edits:
@@ -25,6 +40,26 @@ def with_applied_change(fix: CaseFix, change: SiteChange) -> CaseFix:
             notes = tuple(note for note in notes if not note.startswith(f"{edit.device}: "))
         steps = tuple(_with_result(steps, edit))
     return replace(fix, steps=steps, notes=notes, change=change)
+
+
+def propose(text: str, edits: Iterable[SiteEdit], origin: FaultSite | None = None) -> Proposal:
+    """Return a proposal that no simulation has tested."""
+    change = SiteChange(edits=tuple(edits))
+    fix = CaseFix(text=text, is_verified=False, steps=tuple(patch_steps(change)), change=change)
+    return Proposal(fix=fix, origin=origin)
+
+
+def patch_steps(change: SiteChange) -> Iterator[FixStep]:
+    """Yield a step with the changed lines of each file that a change patches."""
+    for patch in change.edits:
+        if not isinstance(patch, FilePatch):
+            continue
+        lines: list[str] = []
+        for hunk in patch.hunks:
+            lines += (f"- {line.strip()}" for line in hunk.removed)
+            lines += (f"+ {line.strip()}" for line in hunk.added)
+        text = f"edit {patch.path or patch.file}, and apply the configuration"
+        yield FixStep(device=patch.device, text=text, persist=tuple(lines))
 
 
 def _with_result(steps: Sequence[FixStep], edit: SwitchCommands) -> Iterator[FixStep]:

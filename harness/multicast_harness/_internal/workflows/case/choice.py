@@ -15,7 +15,7 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.reporting.case import CaseFix, FixStep
 from multicast_harness._internal.site.changes import START_COROSYNC, FilePatch, HostCommands, SwitchCommands
 from multicast_harness._internal.workflows.case import configured_faults, multicast_fixes, peer_fix
-from multicast_harness._internal.workflows.case.change import with_applied_change
+from multicast_harness._internal.workflows.case.change import with_tested_steps
 from multicast_harness._internal.workflows.case.proposals import Proposal, describe_nodes, group_by_nodes
 from multicast_harness._internal.workflows.case.ranking import Ranking, Selection
 from multicast_harness._internal.workflows.case.reading import Reading
@@ -41,16 +41,21 @@ def create_ranking(site: Site, reading: Reading, *, may_search: bool) -> Ranking
 
 
 def choose_fix(
-    diagnosed: Sequence[Proposal], ranking: Ranking, reading: Reading, simulation: Simulation
+    diagnosed: Sequence[Proposal],
+    ranking: Ranking,
+    reading: Reading,
+    simulation: Simulation,
+    others: Sequence[Proposal] = (),
 ) -> tuple[CaseFix | None, list[ModelFinding]]:
     """Return the fix, and the faults that the files have according to the parts of the fix.
 
     ``diagnosed`` holds the proposals for the diagnosed causes, starting with those that were tested.
+    The ``others`` are used only if they restore a need.
     """
     causes = causes_to_fix(reading)
     if ranking.needs is not None:
         diagnosed = peer_fix.with_usual_copies(diagnosed, ranking.site, reading)
-    selection = _search(diagnosed, ranking, reading, simulation)
+    selection = _search(diagnosed, others, ranking, reading, simulation)
     for_first = [proposal for proposal in diagnosed if causes and causes[0] in proposal.causes]
     is_open = bool(for_first) and not _covers(selection, causes[0], ranking)
     if is_open and (for_first[0].fix.is_verified or not selection.effect.diagnosed):
@@ -64,13 +69,17 @@ def choose_fix(
 
 
 def _search(
-    diagnosed: Sequence[Proposal], ranking: Ranking, reading: Reading, simulation: Simulation
+    diagnosed: Sequence[Proposal],
+    others: Sequence[Proposal],
+    ranking: Ranking,
+    reading: Reading,
+    simulation: Simulation,
 ) -> Selection:
     """Return the best selection that can be written. Slow searches and workarounds are tried last."""
     needs = ranking.needs
     if needs is None:
         return _add_remedies(Selection(), diagnosed, ranking)
-    proposals = list(diagnosed)
+    proposals = [*diagnosed, *others]
     if needs.unmet:
         proposals += configured_faults.host_proposals(needs, reading)
         proposals += peer_fix.peer_proposals(needs)
@@ -175,7 +184,7 @@ def _describe(selection: Selection, causes: Sequence[Cause], ranking: Ranking) -
         notes=tuple(dict.fromkeys(notes)),
         remaining=tuple(dict.fromkeys(remaining)),
     )
-    return with_applied_change(combined, selection.change)
+    return with_tested_steps(combined, selection.change)
 
 
 def _describe_restored(selection: Selection, needs: SiteNeeds) -> str:

@@ -17,8 +17,9 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.reporting.case import Reproduction, ReproductionStatus
 from multicast_harness._internal.site.changes import FilePatch, SiteChange
 from multicast_harness._internal.workflows.case.attribution import Keys, attributed_cause, node_port_title
+from multicast_harness._internal.workflows.case.change import propose
 from multicast_harness._internal.workflows.case.host_corrections import HostCorrection, host_corrections
-from multicast_harness._internal.workflows.case.proposals import Proposal, propose
+from multicast_harness._internal.workflows.case.proposals import Proposal
 from multicast_harness._internal.workflows.case.ranking import Ranking, Selection
 from multicast_harness._internal.workflows.case.reading import Reading
 from multicast_harness._internal.workflows.case.repair import Repair, untested_repairs

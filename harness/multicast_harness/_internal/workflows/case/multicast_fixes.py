@@ -11,7 +11,8 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.simulation import 
 from multicast_harness._internal.ingest.draft.hosts.uplinks import uplink_at
 from multicast_harness._internal.reporting.case import FixStep
 from multicast_harness._internal.site.changes import HostCommands
-from multicast_harness._internal.workflows.case.proposals import Proposal, describe_nodes, propose
+from multicast_harness._internal.workflows.case.change import propose
+from multicast_harness._internal.workflows.case.proposals import Proposal, describe_nodes
 from multicast_harness._internal.workflows.case.site_needs import SiteNeeds
 from multicast_harness._internal.workflows.needs.lost_multicast import shows_lost_multicast
 from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses

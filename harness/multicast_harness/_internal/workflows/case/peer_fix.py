@@ -15,7 +15,8 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.simulation import 
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.changes import FilePatch
 from multicast_harness._internal.text import join_names
-from multicast_harness._internal.workflows.case.proposals import Proposal, propose
+from multicast_harness._internal.workflows.case.change import propose
+from multicast_harness._internal.workflows.case.proposals import Proposal
 from multicast_harness._internal.workflows.case.reading import Reading, is_only_configuration
 from multicast_harness._internal.workflows.case.site_needs import SiteNeeds
 from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause, FaultSite
 from multicast_harness._internal.diagnostics.diagnosis.topics.simulation import ModelFinding
-from multicast_harness._internal.reporting.case import CaseFix, FixStep
-from multicast_harness._internal.site.changes import FilePatch, SiteChange, SiteEdit
+from multicast_harness._internal.reporting.case import CaseFix
 from multicast_harness._internal.text import join_names
 
 _NUMBERS = {2: "both", 3: "all three", 4: "all four", 5: "all five", 6: "all six"}
@@ -27,26 +26,6 @@ class Proposal:
     causes: tuple[Cause, ...] = ()
     origin: FaultSite | None = None
     findings: tuple[ModelFinding, ...] = ()
-
-
-def propose(text: str, edits: Iterable[SiteEdit], origin: FaultSite | None = None) -> Proposal:
-    """Return a proposal that no simulation has tested."""
-    change = SiteChange(edits=tuple(edits))
-    fix = CaseFix(text=text, is_verified=False, steps=tuple(patch_steps(change)), change=change)
-    return Proposal(fix=fix, origin=origin)
-
-
-def patch_steps(change: SiteChange) -> Iterator[FixStep]:
-    """Yield a step with the changed lines of each file that a change patches."""
-    for patch in change.edits:
-        if not isinstance(patch, FilePatch):
-            continue
-        lines: list[str] = []
-        for hunk in patch.hunks:
-            lines += (f"- {line.strip()}" for line in hunk.removed)
-            lines += (f"+ {line.strip()}" for line in hunk.added)
-        text = f"edit {patch.path or patch.file}, and apply the configuration"
-        yield FixStep(device=patch.device, text=text, persist=tuple(lines))
 
 
 def describe_nodes(names: Collection[str], cluster: Collection[str]) -> str:

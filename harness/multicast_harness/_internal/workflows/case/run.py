@@ -290,7 +290,9 @@ class _LabStages:
         if replication is not None and (tested := replication.fix(reading)):
             proposals.insert(0, Proposal(fix=tested, causes=_same_causes(reading)))
         self._ranking = self._ranking or choice.create_ranking(self.site, reading, may_search=may_search)
-        fix, findings = choice.choose_fix(proposals, self._ranking, reading, self.simulation)
+        # A replica supersedes the causes of the rules, whose remedies may be easier to write than its own.
+        earlier = [] if reading is self.reading else diagnosed_proposals(self.reading, self.simulation)
+        fix, findings = choice.choose_fix(proposals, self._ranking, reading, self.simulation, earlier)
         if findings and not reading.faults:
             reading = apply_rules(reading.material, predicted=tuple(findings))
         return fix, reading

@@ -128,6 +128,8 @@ class SiteState:
     outage: Outage = field(default_factory=Outage)
     previous: SiteState | None = field(default=None, repr=False)
     """The state before the last step, on which quorum depends. It is None at the start of a rollout."""
+    shows_quorum: bool = False
+    """Whether the archives show that all nodes have quorum at the start, even if no new connection works."""
     lasts_s: float | None = None
     """The length of the state if it is part of a restart. Otherwise, the operator may pause in it."""
 

@@ -136,6 +136,8 @@ def _make_permanent(files: PlannedFiles, edit: HostCommands) -> None:
             firewalls.patch_rule_file(files, edit.device, argv)
         elif argv[0] == "firewall-cmd":
             firewalld.patch_zone(files, edit.device, argv)
+        elif argv[0] == "ufw":
+            firewalls.patch_ufw(files, edit.device, argv)
         elif argv[:2] == ["pvesh", "create"]:
             firewalls.patch_proxmox_file(files, edit.device, [firewalls.proxmox_rule(argv)])
         else:

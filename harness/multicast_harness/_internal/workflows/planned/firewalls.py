@@ -1,4 +1,4 @@
-"""Make firewall commands permanent in the rule files of iptables, nftables and Proxmox VE."""
+"""Make firewall commands permanent in the rule files of iptables, nftables, ufw and Proxmox VE."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from multicast_harness._internal.ingest.bundles.service_files import firewalld_i
 from multicast_harness._internal.ingest.rule_files import rule_files
 from multicast_harness._internal.site.firewall import RuleLine, parse_rule_lines
 from multicast_harness._internal.site.openings import Manager
+from multicast_harness._internal.site.ufw_files import UFW_FILES, first_chain
 from multicast_harness._internal.workflows.planned.files import NoPatchError, PlannedFiles, device_path
 from multicast_harness._internal.workflows.planned.network_settings import Argv
 
@@ -23,6 +24,7 @@ RULE_FILES = {
 }
 """Matches the files from which each tool loads its rules at boot."""
 CLUSTER_FILE, _HOST_FILE = "/etc/pve/firewall/cluster.fw", "/etc/pve/local/host.fw"
+_UFW_DIRECTION = re.compile(r"(?:ufw6?-[\w-]+-)?(in|out)put")
 _PROXMOX_OPTIONS = {"--dest": "-dest", "--proto": "-p", "--dport": "-dport", "--sport": "-sport"}
 
 
@@ -47,6 +49,11 @@ def patch_rule_file(files: PlannedFiles, host: str, argv: Argv) -> None:
         added = f"-A {chain} {shlex.join(words[2:])}"
     else:
         raise NoPatchError(f"no file setting is known for `{shlex.join(argv)}`")
+    is_filter = tool in UFW_FILES and table == "filter"
+    direction = _UFW_DIRECTION.fullmatch(chain.lower())
+    if is_filter and direction and _ufw_file(files, host, tool):
+        _patch_ufw_file(files, host, tool, direction[1], shlex.join(words[2:]))
+        return
     for manager in Manager:
         if manager.owns_any([table, chain]):
             raise NoPatchError(manager.note)
@@ -58,6 +65,40 @@ def patch_rule_file(files: PlannedFiles, host: str, argv: Argv) -> None:
             files.update(member, "\n".join(_insert_first(lines, own, added)), host)
             return
     raise NoPatchError(f"no file in the input loads the {tool} chain {chain} of {host}")
+
+
+def patch_ufw(files: PlannedFiles, host: str, argv: Argv) -> None:
+    """Add the rule of a ``ufw prepend allow`` command to the file that ufw loads first. Raises NoPatchError.
+
+    ufw generates user.rules from the comments in that file, which an archive does not contain.
+    """
+    options = dict(pairwise(argv))
+    if argv[1:3] != ["prepend", "allow"]:
+        raise NoPatchError(Manager.UFW.note)
+    direction, words = options["allow"], []
+    port_option = "--sport" if "from" in options else "--dport"
+    names = {"on": f"-{direction[0]}", "from": "-s", "to": "-d", "proto": "-p", "port": port_option}
+    for keyword, option in names.items():
+        if options.get(keyword, "any") != "any":
+            words += [option, options[keyword]]
+    addresses = [options[keyword] for keyword in ("from", "to") if options.get(keyword, "any") != "any"]
+    cluster = files.site.cluster
+    addresses += [node.address for node in cluster.nodes] if cluster else []
+    tool = "ip6tables" if addresses and ":" in addresses[0] else "iptables"
+    _patch_ufw_file(files, host, tool, direction, shlex.join((*words, "-j", "ACCEPT")))
+
+
+def _ufw_file(files: PlannedFiles, host: str, tool: str) -> Member | None:
+    return next((member for member in files.of_host(host) if member.path == UFW_FILES[tool]), None)
+
+
+def _patch_ufw_file(files: PlannedFiles, host: str, tool: str, direction: str, rule: str) -> None:
+    member, chain = _ufw_file(files, host, tool), first_chain(tool, direction)
+    lines = files.text(member).split("\n") if member else []
+    own = [line for line in parse_rule_lines(tool, lines) if line.place[1:] == ("filter", chain)]
+    if member is None or not own:
+        raise NoPatchError(f"the input lacks {UFW_FILES[tool]} of {host}; run mcast collect again")
+    files.update(member, "\n".join(_insert_first(lines, own, f"-A {chain} {rule}")), host)
 
 
 def _rule_files(files: PlannedFiles, host: str, tool: str) -> list[Member]:

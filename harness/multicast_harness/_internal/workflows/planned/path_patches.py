@@ -11,10 +11,11 @@ from itertools import permutations, product
 from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.node_firewalls import SiteFirewalls
+from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
 from multicast_harness._internal.site.changes import FilePatch
 from multicast_harness._internal.site.openings import Opening, proxmox_file_rule
-from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.catalogue import corosync_needs
+from multicast_harness._internal.workflows.needs.delivery import Connection
 from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses
 from multicast_harness._internal.workflows.planned.cluster import ALL_NODES
 from multicast_harness._internal.workflows.planned.files import NoPatchError, PlannedFiles
@@ -48,36 +49,50 @@ def mesh_routes(site: Site, state: SiteState) -> Iterator[_Proposal]:
 
 
 def proxmox_rules(site: Site, state: SiteState) -> Iterator[_Proposal]:
-    """Yield rules that accept corosync's packets in each file that drops them, in one or both directions.
-
-    Raises NoPatchError.
-    """
+    """Yield rules that accept corosync's packets in each file that drops them. Raises NoPatchError."""
     if not any(member.name.endswith(".fw") for member in PlannedFiles(site).members):
         return
     # A listing of the loaded rules does not show from which file a rule comes.
     configured = SiteFirewalls(site, list(state.hosts), prefer_files=True)
     firewalls = {name: configured.of(name) for name in state.firewalls}
-    assessment = Assessment(replace(state, firewalls=firewalls, shared_firewall=configured.shared))
-    openings: dict[str, dict[Opening, None]] = {}
+    state = replace(state, firewalls=firewalls, shared_firewall=configured.shared)
+    rules_by_file: dict[str, set[str]] = {}
     for need in corosync_needs(state):
         peers = tuple(sorted({str(connection.destination) for connection in need.connections}))
         for each in need.connections:
-            place = assessment.outcome(each).place
-            if place and place[0].endswith(".fw"):
-                sources = peers if need.link is not None else ()
-                opening = Opening(
-                    version=each.destination.version,
-                    protocol=each.protocol,
-                    ports=(each.port,),
-                    sources=sources,
-                )
-                openings.setdefault(place[0], {})[opening] = None
-    for name, blocked in openings.items():
-        for directions in (("in",), ("out",), ("in", "out")):
-            files = PlannedFiles(site)
-            owners = (node for node in state.files if any(own.name == name for own in files.of_host(node)))
-            node, path = ("", CLUSTER_FILE) if name.endswith("cluster.fw") else (next(owners, ""), "")
-            rules = [proxmox_file_rule(opening, way) for way in directions for opening in blocked]
-            patch_proxmox_file(files, node or ALL_NODES, rules, path)
-            file = f"host.fw on {node}" if node else posixpath.basename(name)
-            yield node, f"accept the packets of corosync at the top of {file}", tuple(files.patches())
+            sources = peers if need.link is not None else ()
+            version = each.destination.version
+            opening = Opening(version=version, protocol=each.protocol, ports=(each.port,), sources=sources)
+            for name, direction in _dropping_files(state, each):
+                rules_by_file.setdefault(name, set()).add(proxmox_file_rule(opening, direction))
+    for name, rules in rules_by_file.items():
+        files = PlannedFiles(site)
+        owners = (node for node in state.files if any(own.name == name for own in files.of_host(node)))
+        node, path = ("", CLUSTER_FILE) if name.endswith("cluster.fw") else (next(owners, ""), "")
+        patch_proxmox_file(files, node or ALL_NODES, sorted(rules), path)
+        file = f"host.fw on {node}" if node else posixpath.basename(name)
+        yield node, f"accept the packets of corosync at the top of {file}", tuple(files.patches())
+
+
+def _dropping_files(state: SiteState, connection: Connection) -> Iterator[tuple[str, str]]:
+    """Yield each file of Proxmox VE that drops the first packet of a connection, with "in" or "out"."""
+    hop = state.hosts[connection.sender].next_hop(connection.destination)
+    arrival = state.hosts[connection.receiver].find(connection.destination)
+    if hop is None or arrival is None:
+        return
+    packet = Packet(
+        protocol=connection.protocol,
+        source=connection.source or hop.source,
+        destination=connection.group or connection.destination,
+        source_port=connection.source_port,
+        destination_port=connection.port,
+    )
+    ends = (
+        (connection.sender, Direction.OUT, hop.interface),
+        (connection.receiver, Direction.IN, arrival.interface),
+    )
+    for host, direction, interface in ends:
+        firewall = state.firewall(host)
+        decision = firewall.decide(direction, replace(packet, interface=interface)) if firewall else None
+        if decision is not None and not decision.passes and decision.file.endswith(".fw"):
+            yield decision.file, direction.name.lower()

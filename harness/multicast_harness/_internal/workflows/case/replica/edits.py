@@ -22,7 +22,9 @@ from multicast_harness._internal.workflows.replica.kernel_state.model import (
 )
 
 _FRONT_ENDS = frozenset({SettingOwner.FIREWALLD, SettingOwner.PROXMOX})
-_PATCHED = frozenset({SettingOwner.RULE_FILE, SettingOwner.NETWORK_FILE, SettingOwner.UNKNOWN})
+_PATCHED = frozenset(
+    {SettingOwner.RULE_FILE, SettingOwner.UFW, SettingOwner.NETWORK_FILE, SettingOwner.UNKNOWN}
+)
 """The owners whose files follow from the temporary commands. The search for an unknown owner is repeated."""
 
 
