@@ -11,7 +11,8 @@ from multicast_harness._internal.reporting.case import CaseFix
 from multicast_harness._internal.secrets import HIDDEN
 from multicast_harness._internal.site.changes import HostCommands, SiteChange
 from multicast_harness._internal.site.patches import apply_hunks
-from multicast_harness._internal.workflows.case.peer_fix import find_peer_fix
+from multicast_harness._internal.workflows.case.choice import choose_fix, create_ranking
+from multicast_harness._internal.workflows.case.proposals import Proposal
 from multicast_harness._internal.workflows.case.site_needs import SiteNeeds
 from multicast_harness._internal.workflows.planned.apply import apply_change
 from multicast_harness._internal.workflows.planned.files import PlannedFiles
@@ -177,10 +178,12 @@ def test_secrets_and_node_names_are_neither_copied_nor_removed(
 
 def test_verified_fix_that_impairs_a_need_is_replaced() -> None:
     conf = break_site("homelab-single-nic", "corosync.conf", "44.13", "44.31")
-    site, reading = load_site(["old"]), diagnose_case(["old"], lab=False).reading
+    site, case = load_site(["old"]), diagnose_case(["old"], lab=False)
     # This address heals corosync, but the node's name then resolves to an address that the node lacks.
     commands = ("ip address del 192.168.44.13/24 dev vmbr0", "ip address add 192.168.44.31/24 dev vmbr0")
-    change = apply_change(SiteChange(edits=(HostCommands(device="pve3", commands=commands),)), site)
-    assert not change.obstacles
-    fix, _ = find_peer_fix(CaseFix(text="", is_verified=True, change=change), site, reading)
+    change = SiteChange(edits=(HostCommands(device="pve3", commands=commands),))
+    assert not apply_change(change, site).obstacles
+    verified = Proposal(fix=CaseFix(text="", is_verified=True, change=change), causes=case.reading.faults)
+    ranking = create_ranking(site, case.reading, may_search=True)
+    fix, _ = choose_fix([verified], ranking, case.reading, case.simulation)
     assert [patch.file for patch in fix.change.edits] == [conf.as_posix()]

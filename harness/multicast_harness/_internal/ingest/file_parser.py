@@ -164,6 +164,14 @@ class FileParser:
         self._files: dict[tuple[Member, object, str], InputFile] = {}
         self._configurations: dict[tuple[str, str, str], tuple[Configuration, ...]] = {}
 
+    def copy(self) -> FileParser:
+        """Return a parser that starts with the results of this one, and keeps further results to itself."""
+        parser = FileParser()
+        parser.problems = list(self.problems)
+        parser._outputs, parser._files = dict(self._outputs), dict(self._files)
+        parser._configurations = dict(self._configurations)
+        return parser
+
     def output(self, member: Member) -> ParsedOutput:
         """Return the facts in a file of any kind. Raises InputFileError."""
         if member not in self._outputs:

@@ -22,7 +22,8 @@ from multicast_harness._internal.workflows.planned.unicast import change_transpo
 _FILTERED = "all-multicast-filtered"
 _IN_THE_NETWORK = (*QUERIER_CAUSES, _FILTERED, "port-filters-igmp", "port-filters-multicast")
 _HYPOTHESIS = "replica-hypothesis"
-_QUERIER_OPTIONS = ("mcast_query_use_ifaddr", "mcast_querier")
+_QUERIER_OPTIONS = (("mcast_router", 2, 1), ("mcast_query_use_ifaddr", 1, 0), ("mcast_querier", 1, 0))
+"""Each option, its new value and its default. A host ignores its own queries, so it needs mcast_router."""
 _RESTART = "nodes with different transports cannot communicate, so corosync must restart on all nodes at once"
 
 
@@ -62,9 +63,11 @@ def _bridge_queriers(state: SiteState) -> Iterator[Proposal]:
         if uplink is not None and uplink.bridge is not None:
             start = f"ip link set dev {uplink.bridge.name} type bridge"
             # A bridge sends no queries while its snooping is disabled.
-            commands = [f"{start} {option} 1" for option in ("mcast_snooping", *_QUERIER_OPTIONS)]
-            undo = [f"{start} {option} 0" for option in reversed(_QUERIER_OPTIONS)]
-            edits.append(HostCommands(device=node, commands=tuple(commands), undo=tuple(undo)))
+            commands, undo = [f"{start} mcast_snooping 1"], []
+            for option, value, default in _QUERIER_OPTIONS:
+                commands.append(f"{start} {option} {value}")
+                undo.append(f"{start} {option} {default}")
+            edits.append(HostCommands(device=node, commands=tuple(commands), undo=tuple(reversed(undo))))
     if not edits:
         return
     text = "enable the querier of the bridge"

@@ -36,13 +36,15 @@ def describe_nodes(names: Collection[str], cluster: Collection[str]) -> str:
 
 
 def group_by_nodes(clauses: Iterable[str], cluster: Collection[str]) -> list[str]:
-    """Merge the clauses that differ only in the name of one node."""
+    """Merge the clauses that differ only in the name of one node, and abbreviate a list of all nodes."""
     groups: dict[tuple[str, str], dict[str, None]] = {}
     for clause in clauses:
         words = clause.split(" ")
         named = [word.rstrip(",") for word in words if word.rstrip(",") in cluster]
         if len(named) != 1:
-            groups.setdefault((clause, ""), {})
+            all_names = join_names(sorted(cluster))
+            short = clause.replace(all_names, describe_nodes(cluster, cluster)) if all_names else clause
+            groups.setdefault((short, ""), {})
             continue
         (node,) = named
         position = [word.rstrip(",") for word in words].index(node)

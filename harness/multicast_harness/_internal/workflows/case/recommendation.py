@@ -9,7 +9,10 @@ from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.disable_reasons import DISABLE_REASONS
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.switch_state import PortState
+from multicast_harness._internal.diagnostics.diagnosis.facts import HostFilter
 from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.firewall_advice import advise
+from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.flows import HostFlow, filtered_flows
 from multicast_harness._internal.diagnostics.diagnosis.topics.ports.status_findings import failed_ports
 from multicast_harness._internal.reporting.case import CaseFix, FixStep, ReproductionStatus
 from multicast_harness._internal.site.changes import (
@@ -21,7 +24,7 @@ from multicast_harness._internal.site.changes import (
 )
 from multicast_harness._internal.site.openings import FRONT_END_PROGRAMS
 from multicast_harness._internal.verdict import Claim, Context, decide
-from multicast_harness._internal.workflows.case.proposals import Proposal, describe_nodes, group_by_nodes
+from multicast_harness._internal.workflows.case.proposals import Proposal, group_by_nodes
 from multicast_harness._internal.workflows.case.reading import Reading
 from multicast_harness._internal.workflows.case.repair import Repair
 from multicast_harness._internal.workflows.case.simulation import Simulation
@@ -53,7 +56,8 @@ def diagnosed_proposals(reading: Reading, simulation: Simulation) -> list[Propos
     causes, repair = causes_to_fix(reading), simulation.repair
     nodes = [node.name for node in reading.assessment.traffic.nodes]
     repaired = [cause for cause in causes if repair is not None and repair.removes(cause.key)]
-    is_managed = any(map(_uses_front_end, repaired)) and repaired == causes[:1]
+    commands = [_host_commands(cause, reading) for cause in causes]
+    is_managed = bool(repaired) and repaired == causes[:1] and _uses_front_end(commands[0])
     proposals = []
     if repair is not None and repaired and not is_managed:
         fix = _modelled_fix(repair, repaired, simulation)
@@ -61,9 +65,9 @@ def diagnosed_proposals(reading: Reading, simulation: Simulation) -> list[Propos
         is_verified = fix.is_verified and causes[0] in repaired
         fix = replace(fix, text=", and ".join(clauses) or fix.text, is_verified=is_verified)
         proposals.append(Proposal(fix=fix, causes=tuple(repaired)))
-    for cause in causes:
+    for cause, edits in zip(causes, commands, strict=True):
         notes = (_DIRECT_RULE,) if is_managed and cause in repaired else ()
-        remedy = _remedy(cause, nodes)
+        remedy = _remedy(cause, edits)
         remedy = replace(remedy, notes=notes, steps=remedy.steps or tuple(_port_steps(cause, reading)))
         proposals.append(Proposal(fix=remedy, causes=(cause,)))
     return proposals
@@ -109,9 +113,27 @@ def _describe_doubt(doubt: Assumption | str) -> str:
     return doubt
 
 
-def _uses_front_end(cause: Cause) -> bool:
-    """Return whether a cause is fixed in a firewall front end, whose rules the model edits directly."""
-    return any(command.split()[0] in FRONT_END_PROGRAMS for command in cause.commands)
+def _host_commands(cause: Cause, reading: Reading) -> list[HostCommands]:
+    """Return the commands that remove a cause on each of its hosts, as far as the rules know them."""
+    by_host = {host: (commands, undo) for host, commands, undo in cause.host_commands}
+    # A rule supplies no commands for a filter that several hosts have, because it names no single site.
+    flows: dict[str, list[HostFlow]] = {}
+    for evidence in cause.supports if cause.key.startswith("host-firewall-") else ():
+        for fact in evidence.facts:
+            if isinstance(fact, HostFilter) and fact.where and fact.where not in by_host:
+                flows.setdefault(fact.where, []).extend(filtered_flows(reading.facts, fact))
+    for host, blocked in flows.items():
+        advice = advise(reading.facts, host, blocked)
+        by_host[host] = advice.commands, advice.undo
+    edits = [
+        HostCommands(device=host, commands=commands, undo=undo) for host, (commands, undo) in by_host.items()
+    ]
+    return [edit for edit in edits if edit.commands]
+
+
+def _uses_front_end(edits: Sequence[HostCommands]) -> bool:
+    """Return whether some commands change a firewall front end, whose rules the model edits directly."""
+    return any(command.split()[0] in FRONT_END_PROGRAMS for edit in edits for command in edit.commands)
 
 
 def _unrepaired_hosts(repair: Repair, causes: Sequence[Cause]) -> Iterator[str]:
@@ -123,33 +145,30 @@ def _unrepaired_hosts(repair: Repair, causes: Sequence[Cause]) -> Iterator[str]:
             yield from _on_other_hosts(cause, changed)
 
 
-def _remedy(cause: Cause, nodes: Sequence[str]) -> CaseFix:
-    """Return the general remedy of a cause, with the commands that its rules supply for each host."""
+def _remedy(cause: Cause, on_hosts: Sequence[HostCommands]) -> CaseFix:
+    """Return the general remedy of a cause, with the commands that its rules supply."""
     text = cause.kind.remedy
-    if not cause.commands:
+    commands = on_hosts[0].commands if on_hosts else cause.commands
+    if not commands:
         manual = ManualEdit(device="", text=text)
         return CaseFix(text=text, is_verified=False, change=SiteChange(edits=(manual,)))
     summary, _, details = text.partition(": ")
-    if cause.commands[0] in details:  # The steps list the commands.
+    if commands[0] in details:  # The steps list the commands.
         text = summary
-    edits: list[SiteEdit] = []
-    steps = []
-    for host, commands, undo in cause.host_commands:
-        edits.append(HostCommands(device=host, commands=commands, undo=undo))
-        steps.append(FixStep(device=host, text=text, commands=commands, undo=undo))
-    if not edits:
+    edits: list[SiteEdit] = list(on_hosts)
+    steps = [
+        FixStep(device=edit.device, text=text, commands=edit.commands, undo=edit.undo) for edit in on_hosts
+    ]
+    if not on_hosts:
         device = next(iter(cause.devices), "")
         edits.append(ManualEdit(device=device, text=text))
         steps.append(FixStep(device=device, text=text, commands=cause.commands, undo=cause.undo))
-    hosts = list(dict.fromkeys(step.device for step in steps))
-    if len(hosts) > 1:
-        text = text.replace(join_names(hosts), describe_nodes(hosts, nodes))
     return CaseFix(
         change=SiteChange(edits=tuple(edits)),
         text=text,
         is_verified=False,
         steps=tuple(steps),
-        remaining=tuple(_on_other_hosts(cause, set(hosts))),
+        remaining=tuple(_on_other_hosts(cause, {step.device for step in steps})),
     )
 
 

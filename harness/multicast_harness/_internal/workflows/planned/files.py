@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from dataclasses import replace
 
@@ -14,6 +15,9 @@ from multicast_harness._internal.secrets import HIDDEN, redact_file, redact_sett
 from multicast_harness._internal.site.changes import FilePatch
 from multicast_harness._internal.site.names import match_device_name, source_device
 from multicast_harness._internal.site.patches import find_hunks
+
+_KEY_PATH = re.compile(r'\bkeyfile="/[\w./-]+"')
+"""Matches the path of cman's key, which is on the same line as the transport and is not a secret."""
 
 
 class NoPatchError(Exception):
@@ -30,6 +34,10 @@ def is_free_of_secrets(member: Member, text: str) -> bool:
     """Return whether a version of a file has no secret, no comment, and no part that is hidden or damaged."""
     is_intact = HIDDEN not in text and "\ufffd" not in text
     return is_intact and redact_file(device_path(member), text) == text
+
+
+def _may_have_secret(line: str) -> bool:
+    return HIDDEN in redact_settings(_KEY_PATH.sub("", line))
 
 
 def unknown_lines(configuration: Configuration) -> int:
@@ -88,7 +96,7 @@ class PlannedFiles:
             member = self._members[name]
             hunks = find_hunks(member.text(), text)
             for hunk in hunks:
-                if any(HIDDEN in redact_settings(line) for line in (*hunk.removed, *hunk.added)):
+                if any(map(_may_have_secret, (*hunk.removed, *hunk.added))):
                     raise NoPatchError(
                         f"line {hunk.start + 1} of {name} must be changed manually, because it has a comment "
                         "or may contain a secret"

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import shlex
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from multicast_harness._internal.errors import ExitCode, HarnessError
@@ -137,7 +137,8 @@ def planned_site(change: SiteChange, site: Site) -> Site:
             switch = named_switches(site.switches)[edit.device]
             text = apply_commands(switch, with_commit(switch, edit.commands)).text
         changed[stored_name(site, member)] = member.with_text(text)
-    return with_changed_files(site, "planned", changed)
+    # The changed files get new names, so the results for all other files remain valid.
+    return replace(with_changed_files(site, "planned", changed), parser=site.parser.copy())
 
 
 def _added_file(site: Site, edit: FilePatch | SwitchCommands) -> Member:
