@@ -12,7 +12,7 @@ from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.site.changes import START_COROSYNC, FilePatch, HostCommands
 from multicast_harness._internal.site.cluster import Transport
-from multicast_harness._internal.workflows.case import multicast_fixes, simulation
+from multicast_harness._internal.workflows.case import multicast_fixes
 from multicast_harness._internal.workflows.case.choice import create_ranking
 from multicast_harness._internal.workflows.needs.cluster_versions import resolve_clusters
 from multicast_harness._internal.workflows.planned.folder import planned_site
@@ -65,10 +65,8 @@ def safe_steps(fix):
     return str(runbook["steps"])
 
 
-def test_fix_covers_two_independent_causes(monkeypatch):
-    # The model cannot correct a prefix, so its search would only try all combinations in vain.
-    monkeypatch.setattr(simulation, "find_repair", lambda *_: None)
-    fix = diagnose(RECORDED / "trunk-and-prefix", within_s=AMPLE_S)
+def test_fix_covers_two_independent_causes():
+    fix = diagnose(RECORDED / "trunk-and-prefix")
     assert not fix.remaining
     assert len(patches(fix)) == 1
     assert fix.change.switch_commands("rack-a") and fix.change.switch_commands("rack-b")
@@ -102,7 +100,8 @@ def test_network_without_multicast_gets_a_unicast_transport():
     fix = diagnose(RECORDED / "hosted-no-multicast")
     assert list(patches(fix)) == [(f"srv{number}", CONF) for number in (1, 2, 3)]
     assert all("transport: knet" in added_lines(patch) for patch in patches(fix).values())
-    safe_steps(fix)
+    # The file has a config_version, but the archives show that Proxmox VE is not installed.
+    assert "/etc/pve" not in safe_steps(fix)
 
 
 def test_change_to_unicast_is_not_trusted_without_evidence_that_unicast_works():

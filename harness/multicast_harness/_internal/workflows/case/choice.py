@@ -82,6 +82,7 @@ def _search(
     proposals = [*diagnosed, *others]
     if needs.unmet:
         proposals += configured_faults.host_proposals(needs, reading)
+        proposals += configured_faults.trunk_proposals(reading)
         proposals += peer_fix.peer_proposals(needs)
     selection = ranking.extend(Selection(), proposals)
     selection = ranking.extend(_add_remedies(selection, diagnosed, ranking), proposals)

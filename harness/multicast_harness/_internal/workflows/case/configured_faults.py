@@ -5,6 +5,7 @@ If the input shows no running state, the needs of the cluster take the place of 
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import islice
@@ -15,7 +16,8 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.simulation import 
 from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.reporting.case import Reproduction, ReproductionStatus
-from multicast_harness._internal.site.changes import FilePatch, SiteChange
+from multicast_harness._internal.site.changes import FilePatch, SettingKey, SiteChange, SwitchCommands
+from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.case.attribution import Keys, attributed_cause, node_port_title
 from multicast_harness._internal.workflows.case.change import propose
 from multicast_harness._internal.workflows.case.host_corrections import HostCorrection, host_corrections
@@ -25,6 +27,7 @@ from multicast_harness._internal.workflows.case.reading import Reading
 from multicast_harness._internal.workflows.case.repair import Repair, untested_repairs
 from multicast_harness._internal.workflows.case.simulation import MODEL, Simulation
 from multicast_harness._internal.workflows.case.site_needs import SiteNeeds, describe_needs
+from multicast_harness._internal.workflows.emit.comparison import ALLOWED
 from multicast_harness._internal.workflows.needs.assessment import NeedResult
 from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.planned.apply import apply_change
@@ -64,6 +67,22 @@ def host_proposals(needs: SiteNeeds, reading: Reading) -> Iterator[Proposal]:
     """Yield each correction of a setting in which a node differs from corosync.conf or from its peers."""
     for correction in host_corrections(needs.state):
         yield replace(_host_proposal([correction], needs, reading), origin=correction.site)
+
+
+def trunk_proposals(reading: Reading) -> Iterator[Proposal]:
+    """Yield one change for all trunks that lack a VLAN, because both ends of a link may need it."""
+    for cause in reading.faults:
+        sites = [site for site in cause.sites if site.switch and site.port and site.vlan.isdecimal()]
+        if cause.key != "trunk-lacks-vlan" or not sites:
+            continue
+        edits, ports_by_vlan = [], defaultdict(list)
+        for site in sites:
+            # The test of a switch's commands derives them from the intended setting.
+            intended = ((SettingKey(ALLOWED, int(site.vlan), site.port), True),)
+            edits.append(SwitchCommands(device=site.switch, commands=(), undo=(), intended=intended))
+            ports_by_vlan[site.vlan].append(f"{site.port} on {site.switch}")
+        clauses = (f"allow VLAN {vlan} on {join_names(ports)}" for vlan, ports in ports_by_vlan.items())
+        yield replace(propose(", and ".join(clauses), edits), causes=(cause,))
 
 
 def further_proposals(needs: SiteNeeds, simulation: Simulation, reading: Reading) -> Iterator[Proposal]:
