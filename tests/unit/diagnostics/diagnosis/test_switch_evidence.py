@@ -14,6 +14,7 @@ from multicast_harness._internal.diagnostics.diagnosis.incidents.switch_triggers
 )
 from multicast_harness._internal.diagnostics.diagnosis.review.summary import review
 from multicast_harness._internal.ingest.outputs.read import read
+from multicast_harness._internal.workflows.case.recommendation import port_steps
 
 ONSET = datetime(2025, 3, 11, 2, 14)
 NODES = (1, 2, 3)
@@ -220,11 +221,8 @@ def test_disabled_port_explains_missing_carrier(switch):
     assert probable(case) == ["port-error-disabled"]
     assert (cause.sites[0].host, cause.sites[0].switch) == ("n2", "sw1")
     assert DISABLE_REASONS["port-security"].remedy in cause.kind.remedy
-    assert cause.kind.remedy.split("`")[1::2] == [
-        "shutdown",
-        "no shutdown",
-        f"interface {cause.sites[0].port}",
-    ]
+    (step,) = port_steps(cause, case)
+    assert step.commands == (f"interface {cause.sites[0].port}", " shutdown", " no shutdown")
 
 
 def test_port_that_recovered_needs_only_the_removal_of_the_reason():

@@ -92,7 +92,9 @@ def _search(
 
     open_causes = [cause for cause in causes_to_fix(reading) if not _covers(selection, cause, ranking)]
     for workaround in multicast_fixes.workarounds(needs, open_causes):
-        extended = ranking.evaluate((*selection.parts, workaround))
+        extended = ranking.evaluate(
+            (*selection.parts, multicast_fixes.with_preferred_fix(workaround, diagnosed))
+        )
         if extended.is_usable and not any(need.name == _FIRST_LINK for need in extended.effect.unmet):
             return extended
     return selection

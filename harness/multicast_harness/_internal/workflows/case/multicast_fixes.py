@@ -20,7 +20,7 @@ from multicast_harness._internal.workflows.planned.files import NoPatchError, Pl
 from multicast_harness._internal.workflows.planned.unicast import change_transport, unicast_transports
 
 _FILTERED = "all-multicast-filtered"
-_IN_THE_NETWORK = (*QUERIER_CAUSES, _FILTERED, "port-filters-igmp", "port-filters-multicast")
+_ON_SWITCHES = (*QUERIER_CAUSES, "port-filters-igmp", "port-filters-multicast")
 _HYPOTHESIS = "replica-hypothesis"
 _QUERIER_OPTIONS = (("mcast_router", 2, 1), ("mcast_query_use_ifaddr", 1, 0), ("mcast_querier", 1, 0))
 """Each option, its new value and its default. A host ignores its own queries, so it needs mcast_router."""
@@ -35,23 +35,29 @@ def workarounds(needs: SiteNeeds, causes: Sequence[Cause]) -> Iterator[Proposal]
     avoided = []
     for cause in causes:
         is_vague = cause.kind.level is not Level.CAUSE or cause.key == _HYPOTHESIS
-        if cause.key in _IN_THE_NETWORK or (is_vague and is_observed):
+        if cause.key in (*_ON_SWITCHES, _FILTERED) or (is_vague and is_observed):
             avoided.append(cause)
     if not avoided or not state.config.transport.needs_multicast:
         return
-    notes = [_describe_alternative(cause) for cause in avoided if cause.key in QUERIER_CAUSES]
     proposals: list[Proposal] = []
     if needs.unmet:  # Otherwise, the needs cannot show whether a querier helps.
         proposals += _bridge_queriers(state)
     if needs.unmet or is_observed or avoided[0].key == _FILTERED:
         proposals += _transports(needs)
     for proposal in proposals:
-        fix = replace(proposal.fix, notes=(*proposal.fix.notes, *notes))
-        yield replace(proposal, fix=fix, causes=tuple(avoided))
+        yield replace(proposal, causes=tuple(avoided))
 
 
-def _describe_alternative(cause: Cause) -> str:
-    return f"no change to a switch could be written; if you can configure it, {cause.kind.remedy} instead"
+def with_preferred_fix(workaround: Proposal, diagnosed: Sequence[Proposal]) -> Proposal:
+    """Add a note about the change to a switch that would make a workaround unnecessary, if there is one."""
+    on_switches = [cause for cause in workaround.causes if cause.key in _ON_SWITCHES]
+    for proposal in diagnosed:
+        if any(cause in proposal.causes for cause in on_switches):
+            commands = "; ".join(line.strip() for step in proposal.fix.steps for line in step.commands)
+            note = f"this fix is a workaround; if you can configure the switch, {proposal.fix.text} instead"
+            notes = (f"{note} ({commands})" if commands else note, *workaround.fix.notes)
+            return replace(workaround, fix=replace(workaround.fix, notes=notes))
+    return workaround
 
 
 def _bridge_queriers(state: SiteState) -> Iterator[Proposal]:

@@ -57,7 +57,8 @@ def with_usual_copies(diagnosed: Sequence[Proposal], site: Site, reading: Readin
         return list(diagnosed)
     files = {edit.file for edit in copy.fix.change.edits if isinstance(edit, FilePatch)}
     for index, proposal in enumerate(diagnosed):
-        if all(isinstance(edit, FilePatch) and edit.file in files for edit in proposal.fix.change.edits):
+        edits = proposal.fix.change.edits
+        if edits and all(isinstance(edit, FilePatch) and edit.file in files for edit in edits):
             fix = replace(proposal.fix, text=copy.fix.text, steps=copy.fix.steps, change=copy.fix.change)
             completed = replace(proposal, fix=fix, causes=(*proposal.causes, *copy.causes))
             return [*diagnosed[:index], completed, *diagnosed[index + 1 :]]

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause
+from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.disable_reasons import DISABLE_REASONS
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.switch_state import PortState
 from multicast_harness._internal.diagnostics.diagnosis.facts import HostFilter
@@ -68,14 +69,14 @@ def diagnosed_proposals(reading: Reading, simulation: Simulation) -> list[Propos
     for cause, edits in zip(causes, commands, strict=True):
         notes = (_DIRECT_RULE,) if is_managed and cause in repaired else ()
         remedy = _remedy(cause, edits)
-        remedy = replace(remedy, notes=notes, steps=remedy.steps or tuple(_port_steps(cause, reading)))
+        remedy = replace(remedy, notes=notes, steps=remedy.steps or tuple(port_steps(cause, reading.facts)))
         proposals.append(Proposal(fix=remedy, causes=(cause,)))
     return proposals
 
 
-def _port_steps(cause: Cause, reading: Reading) -> Iterator[FixStep]:
+def port_steps(cause: Cause, facts: FactIndex) -> Iterator[FixStep]:
     """Yield the commands that enable the ports of a cause, if their switches show them as disabled."""
-    for failed in reading.facts.derived(failed_ports):
+    for failed in facts.derived(failed_ports):
         platform, port = failed.switch.platform, failed.port.port
         if failed.port.site not in cause.sites:
             continue
