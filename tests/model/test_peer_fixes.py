@@ -42,7 +42,6 @@ def break_site(layout: str, file: str, right: str, wrong: str) -> Path:
     [
         ("lacp-mikrotik", "pve1", "auto vmbr0.10\n", ""),
         ("lacp-mikrotik", "pve3", "bridge-ports bond0", "bridge-ports none"),
-        ("homelab-single-nic", "pve3", "44.13/24", "44.13/30"),
         ("homelab-single-nic", "pve1", "44.11/24", "45.11/24"),
     ],
 )

@@ -177,8 +177,6 @@ _RULE_FILES = (
     "/etc/sysconfig/ip6tables",
     "/etc/nftables.conf",
     "/etc/sysconfig/nftables.conf",
-    "/etc/ufw/before.rules",
-    "/etc/ufw/before6.rules",
 )
 _FIREWALLD_FILES = ("zones/*", "services/*", "ipsets/*", "policies/*", "direct")
 

@@ -21,13 +21,11 @@ from multicast_harness._internal.ingest.configs.linux.proxmox_files import (
 from multicast_harness._internal.secrets import redact
 
 _FILE = re.compile(
-    r"/etc/(?:pve/.*\.fw|firewalld/.+|iptables/rules\.v[46]|sysconfig/ip6?tables|(?:sysconfig/)?nftables\.conf"
-    r"|ufw/before6?\.rules)"
+    r"/etc/(?:pve/.*\.fw|firewalld/.+|iptables/rules\.v[46]|sysconfig/ip6?tables|(?:sysconfig/)?nftables\.conf)"
 )
 """Matches the files from which any firewall is loaded. The listed rules take precedence over them."""
 _LOADERS = {
     r"/firewalld/": "firewall-cmd",
-    r"/ufw/": "ufw",
     r"/nftables\.conf$": "nft ",
     r"/(?:rules\.v4|iptables)$": "iptables",
     r"/(?:rules\.v6|ip6tables)$": "ip6tables",

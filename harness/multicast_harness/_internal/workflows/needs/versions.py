@@ -10,7 +10,7 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.ingest.configs.linux.firewalld_files import find_syntax_error
 from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.fencing import has_proxmox_bridge
+from multicast_harness._internal.ingest.draft.fencing import guess_fencing, has_proxmox_bridge
 from multicast_harness._internal.ingest.draft.hosts.uplinks import possible_host_names
 from multicast_harness._internal.ingest.draft.progress import named_switches
 from multicast_harness._internal.ingest.draft.site_network.assumptions import guessed_links, guessed_ports
@@ -32,7 +32,6 @@ from multicast_harness._internal.site.host_files import HostFile
 from multicast_harness._internal.site.names import base_name, match_device_name, to_scenario_name
 from multicast_harness._internal.site.neighbours import Neighbour
 from multicast_harness._internal.workflows.needs.card_names import renamed_cards
-from multicast_harness._internal.workflows.needs.cluster_stack import guess_policy, lacks
 from multicast_harness._internal.workflows.needs.cluster_versions import (
     resolve_clusters,
     version_assumptions,
@@ -129,7 +128,7 @@ class _Resolver:
             outside = self._connect_outside(index, version.wiring, version.hosts)
             versions.append(version)
 
-        guessed_policy, policy_assumptions = guess_policy(self._old_site)
+        guessed_policy, policy_assumptions = guess_fencing(self._old_site.cluster, self._old_site.devices)
         setting = self._setting(versions, outside, fencing, guessed_policy, ignored)
         all_cables = versions[-1].wiring.cables
         states = []
@@ -155,9 +154,7 @@ class _Resolver:
         if fencing is not None:
             policy = "" if fencing == "none" else fencing
         is_proxmox = self._is_proxmox(policy or guessed_policy, fencing)
-        if not is_proxmox and (
-            self._old_cluster.program is Program.CMAN or lacks(self._old_site, "pcs status")
-        ):
+        if self._old_cluster.program is Program.CMAN and not is_proxmox:
             ignored |= {"api"}  # Such a cluster does not need pcsd.
 
         last_wiring = versions[-1].wiring

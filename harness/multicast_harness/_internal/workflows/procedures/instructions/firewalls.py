@@ -22,7 +22,6 @@ from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import FLUS
 from multicast_harness._internal.secrets import HIDDEN, redact_rules
 from multicast_harness._internal.site.firewall import Table
 from multicast_harness._internal.site.host_files import HostFile
-from multicast_harness._internal.site.ufw_files import UFW_FILES
 from multicast_harness._internal.workflows.procedures.instructions.file_steps import (
     Loading,
     changed_files,
@@ -78,8 +77,6 @@ def _node_instructions(node: str, old: FirewallFiles | None, new: FirewallFiles 
 
     rule_files, firewalld_files, proxmox_files = [], [], []
     for change in changes:
-        if change.path in UFW_FILES.values():
-            continue
         if change.path.startswith(_FIREWALLD_FOLDER):
             firewalld_files.append(change)
         elif change.path.startswith(_PROXMOX_FOLDER):
@@ -89,8 +86,6 @@ def _node_instructions(node: str, old: FirewallFiles | None, new: FirewallFiles 
     instructions = Instructions(obstacles=obstacles)
     if rule_files:
         instructions = instructions.then(_rule_instructions(node, rule_files, old_files, new_files))
-    if ufw_files := [change for change in changes if change.path in UFW_FILES.values()]:
-        instructions = instructions.then(_ufw_instructions(node, ufw_files, old_files, new_files))
     if firewalld_files:
         instructions = instructions.then(_firewalld_instructions(node, firewalld_files))
     if proxmox_files:
@@ -164,18 +159,6 @@ def _proxmox_instructions(node: str, changes: Sequence[FileChange]) -> Instructi
         probe="command -v pve-firewall",
     )
     checks = [lacks("(pending changes)", "pve-firewall status")]
-    return file_instructions(node, changes, forward=loading, backward=loading, checks=checks)
-
-
-def _ufw_instructions(
-    node: str, changes: Sequence[FileChange], old: Sequence[HostFile], new: Sequence[HostFile]
-) -> Instructions:
-    """Return the instructions that install the first rule files of ufw, and check for the added rules."""
-    checks = []
-    for tool, path in UFW_FILES.items():
-        versions = ([file for file in files if file.path == path] for files in (old, new))
-        checks += _rule_queries(tool, *versions)[:_MAX_QUERIES]
-    loading = Loading(after=["ufw reload"], probe="ufw status")
     return file_instructions(node, changes, forward=loading, backward=loading, checks=checks)
 
 
@@ -299,7 +282,7 @@ def _files_to_load(files: Sequence[HostFile], others: Sequence[HostFile], paths:
     for file in files:
         shares_table = any(table.key in replaced_tables for table in file.tables)
         loses_rules = shares_table or (is_flushed and bool(file.tables))
-        if file.path in paths or (loses_rules and file.path not in UFW_FILES.values()):
+        if file.path in paths or loses_rules:
             selected.append(file)
     # A file that flushes the rule set must come first, or it would delete the rules of the others.
     return sorted(selected, key=lambda file: not _flushes(file))

@@ -29,8 +29,6 @@ _DEVICE_FIRST = "Proxmox VE needs the quorum device to be removed before a node 
 
 def can_write(state: SiteState, node: str = "") -> bool:
     """Return whether /etc/pve is writable on a node, or on any node if the name is empty."""
-    if state.shows_quorum and state.previous is None:
-        return not node or node in state.running
     quorate = assessment_of(state).membership.quorate
     return node in quorate if node else bool(quorate)
 
