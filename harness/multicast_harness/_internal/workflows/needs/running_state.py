@@ -133,6 +133,16 @@ def with_daemons(state: SiteState, old: Site) -> SiteState:
     return replace(state, files=files, running=running)
 
 
+def with_observed_quorum(state: SiteState, old: Site) -> SiteState:
+    """Return the state of OLD, marked if the status of every node shows that it has quorum."""
+    evidence = read_evidence(old)
+    if evidence is None:
+        return state
+    views = evidence.symptom.views
+    shows_quorum = all(name in views and views[name].is_quorate for name in evidence.names(state.files))
+    return replace(state, shows_quorum=shows_quorum)
+
+
 def _deviating_configs(state: SiteState, old: Site) -> dict[str, ClusterConfig]:
     """Return the configuration of each node whose corosync.conf differs from the usual one."""
     configs = {}

@@ -19,10 +19,12 @@ from multicast_harness._internal.ingest.draft.site_network.hosts import (
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 from multicast_harness._internal.site.names import match_device_name
-from multicast_harness._internal.workflows.health.comparison import RING
 from multicast_harness._internal.workflows.needs.lost_multicast import with_lost_multicast
-from multicast_harness._internal.workflows.needs.running_state import with_daemons, with_listed_interfaces
-from multicast_harness._internal.workflows.needs.start_comparison import observed_pattern
+from multicast_harness._internal.workflows.needs.running_state import (
+    with_daemons,
+    with_listed_interfaces,
+    with_observed_quorum,
+)
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.needs.versions import Versions
 from multicast_harness._internal.workflows.replica.kernel_state.comparison import HostNetworkState
@@ -40,8 +42,7 @@ def with_recorded_state(versions: Versions, old: Site) -> Versions:
     recorded = _recorded_states(old, host_names)
     states = with_lost_multicast(with_listed_interfaces(versions.states, old), old)
     old_state, *later_states = [_with_recorded_hosts(state, recorded) for state in states]
-    start = with_daemons(old_state, old)
-    start = replace(start, shows_quorum=observed_pattern(start, old).holds.get(RING, False))
+    start = with_observed_quorum(with_daemons(old_state, old), old)
     return replace(versions, states=(start, *later_states))
 
 
