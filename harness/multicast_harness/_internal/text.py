@@ -23,6 +23,11 @@ def abbreviate(items: Sequence[object], limit: int) -> str:
     return f"{shown} and {len(items) - limit} more" if len(items) > limit else shown
 
 
+def all_nodes(total: int) -> str:
+    """Name the whole of a cluster with several nodes: ``both nodes``, ``all four nodes``."""
+    return "both nodes" if total == 2 else f"all {_NUMBERS.get(total, total)} nodes"
+
+
 def describe_paths(
     senders: Iterable[str], receivers: Iterable[str], join: Callable[[list[str]], str], total: int = 0
 ) -> str:
@@ -36,5 +41,5 @@ def describe_paths(
     if set(sources) != set(targets) or len(sources) == 1:
         return f"from {join(sources)} to {join(targets)}"
     if len(sources) == total > 2:
-        return f"between all {_NUMBERS.get(total, total)} nodes"
+        return f"between {all_nodes(total)}"
     return f"between {join(targets)}"

@@ -8,9 +8,7 @@ from dataclasses import dataclass
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause, FaultSite
 from multicast_harness._internal.diagnostics.diagnosis.topics.simulation import ModelFinding
 from multicast_harness._internal.reporting.case import CaseFix
-from multicast_harness._internal.text import join_names
-
-_NUMBERS = {2: "both", 3: "all three", 4: "all four", 5: "all five", 6: "all six"}
+from multicast_harness._internal.text import all_nodes, join_names
 
 
 @dataclass(frozen=True, slots=True, kw_only=True, eq=False)
@@ -31,7 +29,7 @@ class Proposal:
 def describe_nodes(names: Collection[str], cluster: Collection[str]) -> str:
     """Return a phrase for some nodes of a cluster, such as "pve1 and pve2" or "all three nodes"."""
     if len(names) > 1 and set(names) == set(cluster):
-        return f"{_NUMBERS.get(len(names), f'all {len(names)}')} nodes"
+        return all_nodes(len(names))
     return join_names(list(names))
 
 

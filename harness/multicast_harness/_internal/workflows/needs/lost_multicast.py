@@ -8,6 +8,7 @@ from dataclasses import replace
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import Neighbour
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import Delivery
 from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.evidence import SiteEvidence, read_evidence
 from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses
@@ -34,7 +35,11 @@ def shows_lost_multicast(state: SiteState, site: Site) -> bool:
     # A node logs that it fails to receive messages only while the unicast token still arrives. Nodes that
     # receive each other's multicast keep trying to merge, so they do not each settle in a ring of their own.
     are_all_alone = len(symptom.views) > 1 and all(view.count == 1 for view in symptom.views.values())
-    return bool(symptom.starved) or (are_all_alone and len(resolved) >= len(state.files))
+    return (
+        bool(symptom.starved)
+        or symptom.loses_multicast
+        or (are_all_alone and len(resolved) >= len(state.files))
+    )
 
 
 def _resolved_peers(state: SiteState, evidence: SiteEvidence) -> list[bool]:
@@ -42,6 +47,17 @@ def _resolved_peers(state: SiteState, evidence: SiteEvidence) -> list[bool]:
     addresses = {str(link_addresses(config, node).get(0)) for node, config in state.files.items()}
     entries = [entry for entry in evidence.facts.all(Neighbour) if entry.address in addresses]
     return [entry.state not in _UNRESOLVED for entry in entries]
+
+
+def _may_be_size_limit(site: Site) -> bool:
+    """Return whether a small MTU could have lost the messages, so that only kronosnet would avoid the loss.
+
+    A ring with such a fault also misses messages while its small token arrives. A probe has small packets.
+    """
+    evidence = read_evidence(site)
+    assert evidence is not None
+    symptom = evidence.symptom
+    return all(symptom.probes.values()) and (bool(symptom.starved) or symptom.loses_multicast)
 
 
 def with_lost_multicast(states: Sequence[SiteState], old: Site) -> tuple[SiteState, ...]:
@@ -54,6 +70,7 @@ def with_lost_multicast(states: Sequence[SiteState], old: Site) -> tuple[SiteSta
     is_unexplained = (
         not end.config.transport.needs_multicast
         and shows_lost_multicast(start, old)
+        and (end.config.transport is Transport.KNET or not _may_be_size_limit(old))
         and Assessment(start).membership.is_whole
     )
     if not is_unexplained:

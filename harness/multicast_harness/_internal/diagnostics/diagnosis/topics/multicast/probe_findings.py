@@ -70,8 +70,7 @@ def find_stop_at_other_time(case: FactIndex) -> RuleFinding | None:
 
 def _stopped(pairs: Sequence[ProbePair]) -> str:
     return (
-        f"multicast {format_path(pairs)} stopped "
-        f"{format_transition_time(pairs)}; {_describe_unicast(pairs)}"
+        f"multicast {format_path(pairs)} stopped {format_transition_time(pairs)}; {_describe_unicast(pairs)}"
     )
 
 
