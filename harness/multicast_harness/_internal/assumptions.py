@@ -92,6 +92,8 @@ class AssumptionCode(StrEnum):
     RULES_NOT_LOADED = "rules-not-loaded", AssumptionKind.NOT_MODELLED
     REAL_SWITCH_SETTING = "real-switch-setting", AssumptionKind.NOT_MODELLED
     MANUAL_COMMANDS = "manual-commands", AssumptionKind.NOT_MODELLED
+    UNKNOWN_EFFECT = "unknown-effect", AssumptionKind.NOT_MODELLED
+    UNMET_PRECONDITION = "unmet-precondition", AssumptionKind.NOT_MODELLED
     BOND_BALANCING = "bond-balancing", AssumptionKind.NOT_MODELLED
     HOST_LOAD = "host-load", AssumptionKind.NOT_MODELLED
 
@@ -147,6 +149,7 @@ class AssumptionCode(StrEnum):
     HOST_INTERFACE = "host-interface", AssumptionKind.GUESS
     MTU = "mtu", AssumptionKind.GUESS
     BOND_TIMERS = "bond-timers", AssumptionKind.GUESS
+    INTERRUPTION_LENGTH = "interruption-length", AssumptionKind.GUESS
     SNOOPING_STATE = "snooping-state", AssumptionKind.GUESS
     QUERIER = "querier", AssumptionKind.GUESS
     ACL_MATCH = "acl-match", AssumptionKind.GUESS

@@ -63,6 +63,7 @@ from multicast_harness._internal.ingest.service_inputs import (
     firewalld_rules,
     virtual_addresses,
 )
+from multicast_harness._internal.ingest.switch_state import hidden_mtus, reported_mtus, with_reported_mtus
 from multicast_harness._internal.scenario import profiles
 from multicast_harness._internal.scenario.loader import SUFFIX
 from multicast_harness._internal.site.ceph import CephConfig
@@ -156,7 +157,12 @@ class Site:
     @cached_property
     def files(self) -> list[InputFile]:
         """The selected files with their configurations. A caller can assign files that it has parsed."""
-        return [self.parse(member) for member in self.selection.members]
+        return with_reported_mtus([self.parse(member) for member in self.selection.members], self.switch_mtus)
+
+    @cached_property
+    def switch_mtus(self) -> dict[str, int]:
+        """The MTU of each switch whose ``show system mtu`` is in the input."""
+        return reported_mtus(self._state.facts)
 
     def with_status(self, *statuses: FileStatus) -> list[InputFile]:
         """Return the selected files that have one of the given statuses."""
@@ -326,7 +332,9 @@ class Site:
         """The assumptions about ignored, incomplete and contradictory input, except for ``unknown`` files."""
         unknown = {file.name for file in self.unknown}
         unused = (file.assumption for file in self.files if _is_gap(file) and file.name not in unknown)
-        return [*self.selection.assumptions, *unused, *cluster_differences(self.files), *self.conflicts]
+        differences = cluster_differences(self.files)
+        unknown_mtus = hidden_mtus(self.switches, self.hosts)
+        return [*self.selection.assumptions, *unused, *differences, *self.conflicts, *unknown_mtus]
 
     @property
     def conflicts(self) -> Iterator[Assumption]:

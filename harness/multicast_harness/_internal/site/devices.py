@@ -399,6 +399,10 @@ class Device(Groups):
     """The number of framing bytes that this device's port MTU values include in addition to the IP packet."""
     packet: int = STANDARD_MTU
     """The largest IP packet that ports forward if no MTU is configured."""
+    hides_mtu: bool = False
+    """Whether the switch keeps its MTU outside the configuration, so that ``packet`` is a lower limit."""
+    is_mtu_reported: bool = False
+    """Whether ``packet`` comes from the output of a command."""
     vlans: dict[int, Vlan] = field(default_factory=dict)
     mld: Groups = field(default_factory=Groups)
     routed: dict[str, RoutedInterface] = field(default_factory=dict)

@@ -234,6 +234,9 @@ EXEMPTIONS = (
         claims=(Claim.DIAGNOSIS,),
         codes=(Code.SETTING_DROPPED, Code.ARP_MONITOR, Code.ROUTER_FORWARDING, Code.NOT_SIMULATED),
     ),
+    # No vendor gives these lengths. The order of the steps is tested with the stated length, and a rehearsal
+    # reports the longest interruption that the cluster survives.
+    Exemption(name="stated length", claims=(Claim.CHANGE,), codes=(Code.INTERRUPTION_LENGTH,)),
     # The check has evaluated these changes. It reports a rule that the lab lacks as a separate finding if
     # the rule may decide a need.
     Exemption(

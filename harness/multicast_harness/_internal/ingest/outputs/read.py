@@ -89,6 +89,7 @@ from multicast_harness._internal.ingest.outputs.switching import (
     switch_log,
     switch_time,
     switches,
+    system_mtu,
     vrp,
 )
 from multicast_harness._internal.secrets import redact
@@ -132,6 +133,7 @@ FORMATS: tuple[OutputFormat, ...] = (
     *port_channels.FORMATS,
     *port_status.FORMATS,
     *port_details.FORMATS,
+    *system_mtu.FORMATS,
     *switch_log.FORMATS,
     *switch_time.FORMATS,
     *ping.FORMATS,

@@ -23,6 +23,8 @@ _REMEDIES = {
     AssumptionCode.NODE_PLACEMENT: "describe the nodes' ports, or add a neighbour table or a cabling file",
     AssumptionCode.PROFILE_VALUE: "measure the switch with mcast calibrate, and add --profile",
     AssumptionCode.MANUAL_COMMANDS: "add and remove in separate steps, or stop corosync during the step",
+    AssumptionCode.UNKNOWN_EFFECT: "try the change on a spare port or switch first",
+    AssumptionCode.UNMET_PRECONDITION: "meet the precondition of the switch's command first",
     AssumptionCode.BOND_BALANCING: "use active-backup, or add a corosync link without the bond",
     AssumptionCode.HOST_LOAD: "repeat the rehearsal on an idle host, or after mcast kernel build",
     AssumptionCode.NOT_SIMULATED: "remove the cause that the report names",

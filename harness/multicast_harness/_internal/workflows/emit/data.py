@@ -9,7 +9,7 @@ from multicast_harness._internal.errors import Problem, ScenarioError
 from multicast_harness._internal.scenario.profiles import is_file, renamed
 from multicast_harness._internal.scenario.profiles.kernels import RENAMED_PROFILES
 from multicast_harness._internal.scenario.source import read
-from multicast_harness._internal.workflows.emit.model import Kind, Platform, Procedure
+from multicast_harness._internal.workflows.emit.model import Effect, Kind, Platform, Procedure
 from multicast_harness._internal.workflows.emit.validation import validate
 
 FOLDER = Path(__file__).parent / "platforms"
@@ -33,6 +33,12 @@ def switches() -> tuple[str, ...]:
 def platform(name: str) -> Platform:
     """Return a platform by its name. Raises ScenarioError if its file is invalid."""
     return validate(name, read(FOLDER / f"{name}.yaml"), is_host=name == HOST)
+
+
+@cache
+def shared_effects() -> tuple[Effect, ...]:
+    """Return the rows of the table of effects that apply to all switch platforms."""
+    return validate("shared", read(FOLDER / "shared" / "switches.yaml"), is_host=False).effects
 
 
 def required_ways(name: str, kind: Kind) -> tuple[Procedure, ...]:

@@ -14,5 +14,10 @@ def has_unified_mtu(device: Device) -> bool:
 
     The Catalyst switches with earlier releases have ``system mtu jumbo`` as well, and need a restart.
     """
+    return device.platform == "cisco-ios" and major_release(device) >= _FIRST_UNIFIED_RELEASE
+
+
+def major_release(device: Device) -> int:
+    """Return the first number of a switch's release, or 0 if the release is unknown."""
     major = re.match(r"\d+", device.release)
-    return device.platform == "cisco-ios" and major is not None and int(major[0]) >= _FIRST_UNIFIED_RELEASE
+    return int(major[0]) if major else 0

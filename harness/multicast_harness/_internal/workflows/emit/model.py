@@ -138,6 +138,101 @@ class Procedure:
         )
 
 
+class Scope(StrEnum):
+    """The part of a switch that stops forwarding while a setting changes."""
+
+    LINK = "link"
+    """The port loses its carrier, and so do all members of a LAG."""
+    ALL_LINKS = "all links"
+    BRIDGE = "bridge"
+    """All ports of the bridge stop forwarding, but keep their carrier."""
+    TREE = "tree"
+    """The spanning tree starts again, so that all ports except the edge ports block."""
+    SWITCH = "switch"
+    """The setting takes effect only when the switch has saved it and restarted."""
+
+
+BRIEF_INTERRUPTION_S = 2.0
+SWITCH_RESTART_S = 180.0
+"""The assumed lengths of the interruptions, for which no vendor's document gives a figure."""
+_INTERRUPTIONS = {
+    Scope.LINK: "restarts the link",
+    Scope.ALL_LINKS: "restarts all links of the switch",
+    Scope.BRIDGE: "stops all ports of the bridge",
+    Scope.TREE: "restarts the spanning tree",
+    Scope.SWITCH: "needs a restart of the switch",
+}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Effect:
+    """A row of the table of effects, which describes what a switch does while a ``setting`` changes.
+
+    The patterns in ``matches`` apply to the start of a statement without its negation, and ``within`` to the
+    whole header of its block. A ``classified`` row matches the statements for which the parser has a rule.
+    The row applies only if a line of the configuration matches ``when``, if no line matches ``unless``, and
+    if the switch is not known to run ``before_release`` or a later release.
+
+    ``precondition`` is a clause for the operator, and ``is_unmet`` is true if the row applies only where it
+    does not hold. With ``needs_shutdown``, the commands meet it by shutting the port down. ``checks`` holds
+    keys of the platform's ``checks``. ``changes`` names the command templates that change the setting.
+    """
+
+    __pydantic_config__: ClassVar[ConfigDict] = ConfigDict(extra="forbid", str_strip_whitespace=True)
+
+    setting: str
+    source: str
+    verified: bool = False
+    matches: tuple[str, ...] = ()
+    within: str = ""
+    classified: bool = False
+    when: str = ""
+    unless: str = ""
+    before_release: int = 0
+    only_on_mlag: bool = False
+    interrupts: Scope | None = None
+    only_if_modelled: bool = False
+    """Whether the spanning tree restarts only on the ports whose parsed settings show a new tree."""
+    precondition: str = ""
+    is_unmet: bool = False
+    needs_shutdown: bool = False
+    checks: tuple[str, ...] = ()
+    in_configuration: bool = True
+    changes: tuple[Kind, ...] = ()
+
+    @property
+    def length_s(self) -> float:
+        """The assumed length of the interruption, without the delays of LACP and the spanning tree."""
+        return SWITCH_RESTART_S if self.interrupts is Scope.SWITCH else BRIEF_INTERRUPTION_S
+
+    @property
+    def interruption(self) -> str:
+        """A clause that describes the interruption, or an empty string if there is none."""
+        if self.interrupts is None:
+            return ""
+        effect = f"changing {self.setting} {_INTERRUPTIONS[self.interrupts]}"
+        if self.interrupts is Scope.TREE:
+            return f"{effect}, so that all ports except the edge ports block"
+        return f"{effect}, which is assumed to take {self.length_s:g} s"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class StateCheck:
+    """A command that prints operational state, with the texts that its output must and must not contain.
+
+    ``verified`` is true if these texts were compared with the real output in ``source``.
+    """
+
+    __pydantic_config__: ClassVar[ConfigDict] = ConfigDict(extra="forbid", str_strip_whitespace=True)
+
+    command: str
+    source: str
+    verified: bool = False
+    expected: tuple[str, ...] = ()
+    unexpected: tuple[str, ...] = ()
+    note: str = ""
+
+
 def _listed(value: Any) -> Any:
     return value if isinstance(value, list | tuple) else (value,)
 
@@ -161,6 +256,9 @@ class Platform:
     ``no_querier`` explains why the platform has no querier. ``mtu_header`` is the number of bytes that the
     platform's MTU setting counts in addition to the IP packet. ``mtu_on_members`` is true if a LAG has no
     MTU command, so that its members must be configured instead.
+
+    ``effects`` holds the platform's own rows of the table of effects, and ``checks`` the commands that these
+    rows and the shared rows refer to.
     """
 
     __pydantic_config__: ClassVar[ConfigDict] = ConfigDict(extra="forbid", str_strip_whitespace=True)
@@ -180,15 +278,22 @@ class Platform:
     no_querier: str = ""
     mtu_header: int = 0
     mtu_on_members: bool = False
+    effects: tuple[Effect, ...] = ()
+    checks: Mapping[str, StateCheck] = field(default_factory=dict)
 
     def ways(self, kind: Kind) -> tuple[Procedure, ...]:
         """Return the platform's procedures for a kind of configuration change, with verified procedures
         first.
 
         If the platform defines only the opposite change, the procedures for the opposite change are reversed
-        and returned.
+        and returned. The caveats of each procedure begin with its interruptions and preconditions.
         """
         found = self.changes.get(kind)
         if found is None and kind in OPPOSITE:
             found = tuple(way.inverted() for way in self.changes.get(OPPOSITE[kind], ()))
-        return tuple(sorted(found or (), key=lambda way: not way.verified))
+        caveats: list[str] = []
+        for row in self.effects:
+            if kind in row.changes:
+                caveats += (row.interruption, row.precondition)
+        ways = [replace(way, watch="; ".join(filter(None, (*caveats, way.watch)))) for way in found or ()]
+        return tuple(sorted(ways, key=lambda way: not way.verified))

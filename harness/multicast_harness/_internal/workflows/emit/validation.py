@@ -11,7 +11,7 @@ from pydantic_core import ErrorDetails
 from multicast_harness._internal.errors import Problem, ScenarioError
 from multicast_harness._internal.scenario.source import Node, closest, find, to_data
 from multicast_harness._internal.scenario.source.node import FilePosition, path_of
-from multicast_harness._internal.workflows.emit.model import Kind, Platform, Procedure
+from multicast_harness._internal.workflows.emit.model import Effect, Kind, Platform, Procedure, StateCheck
 from multicast_harness._internal.workflows.emit.substitution import GENERAL_FIELDS, template_fields
 
 _TIME_FIELDS = {"seconds", "hundredths"}
@@ -42,6 +42,7 @@ _EXTRA_FIELDS = {
     Kind.FENCE_DELAY: {"device", "seconds", "seconds_before"},
 }
 """The additional command template fields that are available for each kind of change."""
+_SECTION_TYPES: dict[object, type] = {"changes": Procedure, "effects": Effect, "checks": StateCheck}
 _TEMPLATE_KEYS = ("lines", "clicks", "undo", "keep", "proof", "shows", "watch")
 
 
@@ -78,9 +79,9 @@ def _schema_problem(tree: Node, details: ErrorDetails) -> Problem:
         case "missing":
             return _position(tree, loc[:-1]).problem(f'the required key "{key}" is missing')
         case "unexpected_keyword_argument":
-            known = (field.name for field in fields(Platform if len(loc) == 1 else Procedure))
+            known = (field.name for field in fields(_SECTION_TYPES.get(loc[0], Platform)))
             return _position(tree, loc, key=True).problem(f'unknown key "{key}"{closest(key, known)}')
-        case "enum":
+        case "enum" if key != "interrupts":
             hint = closest(key, map(str, Kind)) or f"; available changes: {', '.join(Kind)}"
             return _position(tree, loc).problem(f'unknown change "{key}"{hint}')
         case "dataclass_type" | "dict_type":
@@ -104,12 +105,19 @@ def _reference_problems(platform: Platform, tree: Node, *, is_host: bool) -> Ite
             available.add("mtu_before")
         for index, way in enumerate(ways):
             loc = ("changes", kind.value, index)
-            if way.source not in platform.sources:
-                hint = closest(way.source, platform.sources)
-                message = f'source "{way.source}" is not defined under "sources"{hint}'
-                yield _position(tree, (*loc, "source")).problem(message)
+            yield from _source_problems(platform, _position(tree, (*loc, "source")), way.source)
             for key in _TEMPLATE_KEYS:
                 yield from _field_problems(tree, (*loc, key), getattr(way, key), available)
+    for index, row in enumerate(platform.effects):
+        yield from _source_problems(platform, _position(tree, ("effects", index, "source")), row.source)
+    for name, check in platform.checks.items():
+        yield from _source_problems(platform, _position(tree, ("checks", name, "source")), check.source)
+
+
+def _source_problems(platform: Platform, position: FilePosition, source: str) -> Iterator[Problem]:
+    if source not in platform.sources:
+        hint = closest(source, platform.sources)
+        yield position.problem(f'source "{source}" is not defined under "sources"{hint}')
 
 
 def _field_problems(

@@ -557,7 +557,15 @@ def _size_outcome(connection: Connection, path: _Path) -> ConnectionOutcome:
     requested_size = connection.size or receiver_mtu
     size = min(sender_mtu, requested_size)
     # Of several places with the smallest MTU, the place nearest to the receiver is reported.
-    mtu, place = min(reversed(path.limits), key=lambda limit: limit[0])
+    hidden = {port.title for port in path.ports if port.may_have_larger_mtu}
+    known_limits = [limit for limit in path.limits if limit[1] not in hidden]
+    mtu, place = min(reversed(known_limits), key=lambda limit: limit[0])
+    if mtu >= size > min(limit for limit, _ in path.limits):
+        reason = (
+            f"{sender} sends packets of {size} bytes, and the configuration does not show the MTU of "
+            f'{min(hidden)} (add the output of "show system mtu")'
+        )
+        return ConnectionOutcome(Health.UNKNOWN, reason, mtu=mtu)
     if mtu < size:
         reason = f"{place} has an MTU of {mtu}, but {sender} sends packets of {size} bytes"
         return ConnectionOutcome(Health.BROKEN, reason, is_guess=path.is_guess, mtu=mtu)

@@ -74,6 +74,7 @@ class ActivePort:
     vlans: frozenset[int]
     untagged: int | None
     mtu: int = LARGEST_MTU
+    may_have_larger_mtu: bool = False
     cards: tuple[Card, ...] = ()
     members: tuple[tuple[str, str], ...] = ()
     bundling: Bundling = Bundling.NONE
@@ -237,6 +238,7 @@ class Switching:
             untagged=untagged_vlan(group),
             members=tuple(sorted(ends)),
             mtu=min(mtu or STANDARD_MTU for mtu in mtus),
+            may_have_larger_mtu=all(switches[owner].device.hides_mtu for owner in groups),
             bundling=lag_bundling(group),
             lacp=_lacp_mode(groups.values()),
             is_fast=group.lacp_rate == "fast",

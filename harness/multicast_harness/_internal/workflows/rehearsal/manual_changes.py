@@ -13,10 +13,12 @@ from multicast_harness._internal.ingest.draft.site_network.switches import Switc
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
 from multicast_harness._internal.workflows.change_check.switches.multicast_settings import is_multicast_change
+from multicast_harness._internal.workflows.emit.model import Kind
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.needs.switching import Outage, PortKey
 from multicast_harness._internal.workflows.procedures.ordering.assessments import assessment_of
+from multicast_harness._internal.workflows.procedures.ordering.multicast_templates import multicast_steps
 from multicast_harness._internal.workflows.procedures.ordering.switch_settings import (
     changed_lines,
     changed_ports,
@@ -25,6 +27,7 @@ from multicast_harness._internal.workflows.rehearsal.network import uses_multica
 
 _WITHOUT_PORT_MODES = frozenset({"procurve", "fastpath", "fastiron"})
 """The platforms on which a port joins each VLAN separately, so that its mode follows from its VLANs."""
+_QUERIER_KINDS = frozenset({Kind.QUERIER_ON, Kind.QUERIER_ADDRESS, Kind.QUERIER_VERSION})
 
 
 def may_lose_quorum_midway(name: str, before: SiteState, after: SiteState) -> bool:
@@ -33,7 +36,11 @@ def may_lose_quorum_midway(name: str, before: SiteState, after: SiteState) -> bo
     keeping_quorum = assessment_of(before).membership.quorate & assessment_of(after).membership.quorate
     if not keeping_quorum:
         return False
-    if uses_multicast(before) and _count_multicast_changes(old, new) > 1:
+    if (
+        uses_multicast(before)
+        and _count_multicast_changes(old, new) > 1
+        and not _only_starts_queriers(old, new)
+    ):
         return True  # Snooping may be enabled before its querier, for example.
     blocked = frozenset(_interrupted_vlans(name, before, new))
     shut_down = _with_ports_shut_down(old, new)
@@ -42,6 +49,12 @@ def may_lose_quorum_midway(name: str, before: SiteState, after: SiteState) -> bo
     switches = {**before.switches, name: shut_down}
     worst = Assessment(replace(before, switches=switches, outage=Outage(blocked=blocked), previous=before))
     return not keeping_quorum <= worst.membership.quorate
+
+
+def _only_starts_queriers(old: Switch, new: Switch) -> bool:
+    """Return whether the runbook has commands for the multicast settings, and these only start queriers."""
+    steps = multicast_steps(old, new)
+    return bool(steps) and all(step.kind in _QUERIER_KINDS for step in steps)
 
 
 def _with_ports_shut_down(old: Switch, new: Switch) -> Switch:

@@ -9,6 +9,7 @@ from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.site.devices import Bridge
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.procedures.ordering.steps import StepAction, StepTransition
+from multicast_harness._internal.workflows.procedures.ordering.switch_effects import switch_outages
 from multicast_harness._internal.workflows.rehearsal.network import RehearsalNetwork
 from multicast_harness._internal.workflows.replica.site_replica import (
     DEFAULT_MEMBERSHIP_S,
@@ -53,6 +54,8 @@ class MulticastTimers:
         """Return whether a step can stop or start queries or reports, or change their path."""
         before, after, step = transition.before, transition.after, transition.step
         if step.devices(*_PATH_ACTIONS) or self._network.changes(before, after):
+            return True
+        if switch_outages(before, after).rows:  # A port that restarts loses its memberships.
             return True
         if self._network.switches_off(before) != self._network.switches_off(after):
             return True

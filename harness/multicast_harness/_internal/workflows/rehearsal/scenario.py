@@ -40,6 +40,7 @@ from multicast_harness._internal.workflows.rehearsal.schedule import (
     SMALL_CLUSTER,
     Slot,
 )
+from multicast_harness._internal.workflows.rehearsal.switch_outages import outage_steps
 from multicast_harness._internal.workflows.replica.kernel_state.daemon_files import (
     COROSYNC,
     lab_corosync_file,
@@ -223,6 +224,8 @@ class RehearsalScenario:
             yield _TimedAction(offset_s=offset_s, action={"reload_corosync": transition.reloader})
         for link in coming_up:
             yield _TimedAction(offset_s=offset_s + LINK_RESTART_S, action={"link_up": link})
+        for at_s, action in outage_steps(self._network, before, after):
+            yield _TimedAction(offset_s=offset_s + at_s, action=action)
         yield from _corosync_starts(slot, offset_s)
 
     def _host_actions(

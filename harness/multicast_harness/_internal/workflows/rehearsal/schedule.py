@@ -213,7 +213,7 @@ def _settling_s(transition: StepTransition, phases: Sequence[TransientPhase]) ->
     """Return the time after which the cluster has either recovered from a step, or is visibly impaired."""
     before, after, step = transition.before, transition.after, transition.step
     if not after.running:
-        phases_s = phases[-1].until_s if phases else 0.0
+        phases_s = max((phase.until_s for phase in phases), default=0.0)
         return phases_s + _MARGIN_S
 
     settling_s = _fault_detection_s(transition)

@@ -38,6 +38,7 @@ from multicast_harness._internal.workflows.rehearsal.result import NOT_YET_REHEA
 from multicast_harness._internal.workflows.rehearsal.schedule import Slot
 from multicast_harness._internal.workflows.rehearsal.start import compare_start
 from multicast_harness._internal.workflows.rehearsal.step_dependencies import step_dependencies
+from multicast_harness._internal.workflows.rehearsal.switch_outages import length_assumptions
 from multicast_harness._internal.workflows.replica.budget import Budget
 from multicast_harness._internal.workflows.replica.scenario_runs import ScenarioRuns
 from multicast_harness._internal.workflows.replica.site_replica import SOURCE
@@ -350,12 +351,17 @@ def _assumptions(request: RehearsalRequest, trial: ProcedureTrial, why_derived: 
     yield from request.rollout.dependencies.crossed_lines(request.rollout.parser.new)
     for reason in _differences_from_site(request.rollout, trial.scenario.slots, why_derived):
         yield AssumptionCode.REPLICA_STAND_IN.assumption(file=SOURCE, reason=reason)
+    yield from length_assumptions(trial.scenario.slots)
     if trial.is_rehearsed:
         yield from trial.scenario.assumptions
     else:
         yield from _payload_rules(trial)
-    # The rehearsal has already stated its own assumptions about fencing.
-    superseded = {AssumptionCode.FENCING_POLICY, AssumptionCode.FENCING_TIMERS}
+    # The rehearsal has already stated its own assumptions about fencing and interruptions.
+    superseded = {
+        AssumptionCode.FENCING_POLICY,
+        AssumptionCode.FENCING_TIMERS,
+        AssumptionCode.INTERRUPTION_LENGTH,
+    }
     for entry in (*trial.assumptions, *request.end_state.result.assumptions):
         if entry.code not in superseded:
             yield entry

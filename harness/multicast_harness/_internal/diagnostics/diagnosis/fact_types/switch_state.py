@@ -116,6 +116,19 @@ class PortStatus(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class SystemMtu(DescribedFact):
+    """The size of the largest IP packet that the gigabit ports of a switch currently forward."""
+
+    subject: ClassVar[str] = "the MTU of switches"
+
+    size: int
+
+    def describe(self) -> str:
+        """State the MTU."""
+        return f"the system MTU is {self.size}"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class PortCounters(DescribedFact):
     """The cumulative packet counters of a switch port. A counter is None if the output lacks it."""
 

@@ -90,6 +90,10 @@ _SWITCHES = {
 }
 
 
+_OLDER_CATALYST = re.compile(r"system mtu routing |switch \d+ provision ws-c(?:2960|3750)", re.IGNORECASE)
+"""Matches a line of the models that keep ``system mtu`` in a boot variable instead of the configuration."""
+
+
 def _read(ledger: LineCoverage, device: Device) -> None:
     device.snooping.state = State.DEFAULT_ENABLED
     read_statements(device, expand_templates(statements(ledger), ledger), ledger)
@@ -109,6 +113,8 @@ def read_statements(device: Device, found: Sequence[Statement], ledger: LineCove
     _take_policies(device, found, ledger)
     _check_access_lists(device, found, ledger)
     _restrict_to_trunk_groups(device)
+    is_older_catalyst = any(_OLDER_CATALYST.match(statement.line.text.strip()) for statement in found)
+    device.hides_mtu = is_older_catalyst and device.mtu is None
 
 
 def _note_defaults(block: Sequence[Statement], ledger: LineCoverage) -> None:

@@ -40,6 +40,7 @@ from multicast_harness._internal.ingest.file_keys import file_key
 from multicast_harness._internal.ingest.file_parser import FileParser, FileStatus, InputFile, digest_of
 from multicast_harness._internal.ingest.host_inputs import network_files
 from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.ingest.switch_state import with_reported_mtus
 from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
 from multicast_harness._internal.workflows.change_check.inputs.partial_site import complete_site
 from multicast_harness._internal.workflows.change_check.inputs.written_fix import (
@@ -137,6 +138,8 @@ def parse_snapshots(
         planned.files.append(_read_new_file(name, entry, old_files.get(name), planned))
     if not planned.files:
         _require_configuration(planned)
+    today.files = with_reported_mtus(today.files, today.switch_mtus)
+    planned.files = with_reported_mtus(planned.files, today.switch_mtus | planned.switch_mtus)
     today.measured = planned.measured = _assign_profiles(today, planned)
     return today, planned
 

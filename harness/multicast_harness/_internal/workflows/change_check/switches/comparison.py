@@ -18,6 +18,7 @@ from multicast_harness._internal.workflows.change_check.line_diff import Unverif
 from multicast_harness._internal.workflows.change_check.pairing import DevicePair
 from multicast_harness._internal.workflows.change_check.site import Deployment
 from multicast_harness._internal.workflows.change_check.switches.change import SwitchChange
+from multicast_harness._internal.workflows.change_check.switches.command_effects import effect_findings
 from multicast_harness._internal.workflows.change_check.switches.fabric import End, addresses
 from multicast_harness._internal.workflows.change_check.switches.link_aggregation import LagChanges
 from multicast_harness._internal.workflows.change_check.switches.login_filters import login_findings
@@ -97,13 +98,20 @@ class SwitchComparison:
         for switch in self._switches.values():
             if switch.pair.old is switch.pair.new:
                 continue
-            has_stored_changes = any(change.setting.is_stored for change in switch.pair.changes)
-            if has_stored_changes or switch.old != switch.new:
-                yield from self._stored_setting_findings(switch, has_workload=has_workload)
-            yield from spare_port_assumptions(switch)
-            yield from routeros_firewall_findings(switch)
-            yield from login_findings(switch.pair)
-            yield from UnstoredSettings(switch, lambda: self._underlay).findings()
+            lasting = list(self._lasting_findings(switch, has_workload=has_workload))
+            yield from lasting
+            reported = {(item.file, item.line) for item in lasting if isinstance(item, Unverified)}
+            yield from effect_findings(switch, reported)
+
+    def _lasting_findings(self, switch: SwitchChange, *, has_workload: bool) -> Iterator[Finding]:
+        """Yield the findings about the state of one switch after the change."""
+        has_stored_changes = any(change.setting.is_stored for change in switch.pair.changes)
+        if has_stored_changes or switch.old != switch.new:
+            yield from self._stored_setting_findings(switch, has_workload=has_workload)
+        yield from spare_port_assumptions(switch)
+        yield from routeros_firewall_findings(switch)
+        yield from login_findings(switch.pair)
+        yield from UnstoredSettings(switch, lambda: self._underlay).findings()
 
     def _selected_removals(self) -> Iterator[Removal]:
         """Yield the removals. If only one VLAN is checked, they are restricted to that VLAN."""

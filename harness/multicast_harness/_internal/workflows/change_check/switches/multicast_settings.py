@@ -101,6 +101,11 @@ def _changed_keys(before: Mapping[str, object], after: Mapping[str, object]) -> 
     return [key for key in all_keys if before.get(key) != after.get(key)]
 
 
+def changed_multicast_keys(old: Device, new: Device, vlan: int) -> list[str]:
+    """Return the names of the IGMP and MLD settings of a VLAN that differ between two switches."""
+    return _changed_keys(multicast_settings(old, vlan), multicast_settings(new, vlan))
+
+
 def has_same_multicast(old: Device, old_vlan: int, new: Device, new_vlan: int) -> bool:
     """Return whether two VLANs have the same multicast settings, apart from their addresses."""
     before, after = multicast_settings(old, old_vlan), multicast_settings(new, new_vlan)

@@ -90,12 +90,19 @@ def _vlan_groups(switch: SwitchChange, before: Port, after: Port) -> Iterator[fr
             yield frozenset({vlan})
 
 
-def _reason(switch: SwitchChange, name: str, old: PortTree, new: PortTree) -> str:
-    """Return why a port blocks because of its new settings, or an empty string if they are harmless."""
+def restart_reason(name: str, old: PortTree, new: PortTree) -> str:
+    """Return why the spanning tree of a port starts again, or an empty string if it does not."""
     if new.runs and old.runs and old.protocol is not new.protocol:
         return f"the spanning tree restarts as {new.protocol}, and ports block until it has converged"
     if new.blocks and not old.runs:
         return f"the spanning tree starts on {name}, which blocks until the tree has converged"
+    return ""
+
+
+def _reason(switch: SwitchChange, name: str, old: PortTree, new: PortTree) -> str:
+    """Return why a port blocks because of its new settings, or an empty string if they are harmless."""
+    if reason := restart_reason(name, old, new):
+        return reason
     old_s, new_s = blocking_time_s(old), blocking_time_s(new)
     # The protocol negotiates a link between two switches, regardless of the edge setting.
     is_link = (switch.name, name) in switch.inventory.link_ports

@@ -167,6 +167,8 @@ class Reachability:
             for name, port in switch.old_ports.items():
                 if port.lag:
                     continue  # The LAG represents its members.
+                if self._joins_matching_lag(switch, port):
+                    continue
                 if switch.usage(name).may_have_host and member_vlans(port):
                     attachments[switch.name, name] = AttachedPort(switch.name, port)
         links = {}
@@ -176,6 +178,15 @@ class Reachability:
                 links[end] = far_end
         devices = {name: switch.old for name, switch in self._switches.items()}
         return Fabric(devices, attachments, links, self._known_vlans)
+
+    def _joins_matching_lag(self, switch: SwitchChange, port: Port) -> bool:
+        """Return whether a single port joins an existing LAG, and its card joins the bond behind that LAG.
+
+        The host's files are known, so the check of the hosts reports any address that the card loses.
+        """
+        if (switch.name, port.name) not in self._lags.matched_members:
+            return False
+        return switch.new_ports[port.name].lag in switch.old.lags
 
     @cached_property
     def new(self) -> Fabric:

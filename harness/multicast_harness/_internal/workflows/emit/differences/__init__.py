@@ -6,7 +6,7 @@ result equals the intended version, both line by line and for the parser. No dev
 """
 
 from multicast_harness._internal.workflows.emit.differences.checks import Check, list_checks
-from multicast_harness._internal.workflows.emit.differences.model import Script
+from multicast_harness._internal.workflows.emit.differences.model import ALL_LINKS, Script
 from multicast_harness._internal.workflows.emit.differences.verification import (
     Applied,
     apply_commands,
@@ -17,19 +17,24 @@ from multicast_harness._internal.workflows.emit.differences.versions import pars
 from multicast_harness._internal.workflows.emit.differences.writer import (
     SwitchChange,
     alternative_scripts,
+    confirmation,
+    made_tentative,
     settings_differ,
     write_change,
 )
 
 __all__ = [
+    "ALL_LINKS",
     "Applied",
     "Check",
     "Script",
     "SwitchChange",
     "alternative_scripts",
     "apply_commands",
+    "confirmation",
     "intermediate_configurations",
     "list_checks",
+    "made_tentative",
     "parse_text",
     "settings_differ",
     "supports",

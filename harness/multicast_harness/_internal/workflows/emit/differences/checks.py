@@ -4,9 +4,12 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
 from multicast_harness._internal.workflows.emit import data
+from multicast_harness._internal.workflows.emit.differences.model import Setting
 from multicast_harness._internal.workflows.emit.differences.verification import sections_of
 from multicast_harness._internal.workflows.emit.differences.versions import State, dialect_of, version_of
+from multicast_harness._internal.workflows.emit.effects import EffectTable
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -23,16 +26,25 @@ class Check:
 
 
 def list_checks(old: State, new: State) -> list[Check]:
-    """Return a check for each changed section of a supported platform. Lines with secrets are omitted."""
+    """Return a check for each changed section of a supported platform.
+
+    Lines with secrets are omitted, and so are the lines that the switch does not print.
+    """
     dialect = dialect_of(new)
     templates = data.platform(dialect.data_name).show
     before, after = sections_of(version_of(old)), sections_of(version_of(new))
+    table = EffectTable(new.device, (line.text for line in version_of(old).lines))
+
+    def is_printed(setting: Setting) -> bool:
+        rows = table.rows(Clause(setting[:-1], setting[-1]))
+        return all(row.in_configuration for row in rows) and not dialect.obstacle(setting)
+
     checks = []
     for section in {**after, **before}:
         if not section.name or before.get(section) == after.get(section):
             continue
         old_lines, new_lines = (
-            [setting[-1] for setting in sections.get(section, ()) if not dialect.obstacle(setting)]
+            [setting[-1] for setting in sections.get(section, ()) if is_printed(setting)]
             for sections in (before, after)
         )
         command = templates[section.kind].format(name=section.name)

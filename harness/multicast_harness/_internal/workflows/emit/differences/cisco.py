@@ -43,8 +43,8 @@ from multicast_harness._internal.workflows.emit.differences.model import (
 )
 from multicast_harness._internal.workflows.emit.differences.privacy import SECRET, has_secret
 
-_IN_RANGES, _GLOBALS_FIRST, _QUERIER_FIRST = 1, 2, 3
-_SNOOPING = re.compile(r"(?P<no>no )?ip igmp snooping(?: vlan \S+)?(?P<querier> querier.*)?$")
+_IN_RANGES, _GLOBALS_FIRST = 1, 2
+_SNOOPING = re.compile(r"(?P<no>no )?(?:ip igmp|ipv6 mld) snooping(?: vlan \S+)?(?P<querier> querier.*)?$")
 _FREE_TEXT = re.compile(
     r"(?:no )?(?:description|name|(?:\d+ )?remark|neighbor \S+ description)(?: (?P<text>.*)|$)"
 )
@@ -58,7 +58,7 @@ _NUMBER = re.compile(r"\d[\d/.:]*")
 class CiscoDialect(Dialect[CiscoEditor]):
     """Commands that take effect line by line."""
 
-    orders = 4
+    orders = 3
     opening = ("configure terminal",)
     closing = ("end",)
 
@@ -177,9 +177,11 @@ class CiscoDialect(Dialect[CiscoEditor]):
                 _COMMAND.match(text.removeprefix("no ")) for text in (*edit.context, edit.text) if text
             ):
                 raise UnwritableError("a changed line is not a configuration command")
-        if order == _QUERIER_FIRST:
-            return _with_querier_first(draft.edits)
-        return with_ranges(draft.edits, self.platform) if order == _IN_RANGES else draft.edits
+        edits = _with_querier_first(draft.edits)
+        # A range would change the members of a LAG together.
+        if order == _IN_RANGES and not any(edit.awaited for edit in edits):
+            return with_ranges(edits, self.platform)
+        return edits
 
     def render(self, edits: Sequence[Edit]) -> list[str]:
         """Enter and leave the modes of the edits. VLANs, and access lists on EOS, change only at ``exit``."""

@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from itertools import groupby
 
+from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
 from multicast_harness._internal.ingest.tickets.cisco_settings import ALLOWED, IOS, NXOS
 from multicast_harness._internal.ingest.tickets.cisco_syntax import channel_protocol, setting_key
 from multicast_harness._internal.ingest.tickets.editor import Entry
@@ -81,6 +82,8 @@ def _write_interface(draft: CiscoDraft, wanted: Entry) -> None:
     for entry in additions:
         if entry.text == "shutdown":
             draft.add(entry.text, entry, context)
+    if not is_new and _needs_shutdown(draft, present, [*additions, *removals]):
+        _shut_down(draft, present)
     for entry in removals:
         if _LAYER.match(entry.text):
             draft.remove(negate(entry.text), entry, context)
@@ -95,6 +98,26 @@ def _write_interface(draft: CiscoDraft, wanted: Entry) -> None:
     is_down = setting_of(present, "shutdown") == "shutdown"
     if is_enabled and (may_be_down or is_down or any(entry.text == "no shutdown" for entry in additions)):
         draft.enter(Edit(text="no shutdown", context=context))
+
+
+def _needs_shutdown(draft: CiscoDraft, present: Entry, changed: Sequence[Entry]) -> bool:
+    """Return whether a running port channel or member refuses one of its changed lines."""
+    is_aggregated = is_lag(present.text) or bool(setting_of(present, _CHANNEL))
+    if not is_aggregated or setting_of(present, "shutdown") == "shutdown":
+        return False
+    for entry in changed:
+        if any(row.needs_shutdown for row in draft.effects.rows(Clause((present.text,), entry.text))):
+            return True
+    return False
+
+
+def _shut_down(draft: CiscoDraft, present: Entry) -> None:
+    """Shut an interface down for its change. A member first waits until the other members can take over."""
+    device = draft.old.device
+    port = device.ports.get(present.text.removeprefix("interface "))
+    if port is not None and port.lag in device.lags and len(device.lags[port.lag].members) > 1:
+        draft.enter(Edit(text="", awaited=port.lag))
+    draft.enter(Edit(text="shutdown", context=(present.text,)))
 
 
 def _write_switching(draft: CiscoDraft, present: Entry, wanted: Entry) -> None:

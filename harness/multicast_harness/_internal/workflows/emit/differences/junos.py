@@ -44,11 +44,14 @@ _DEVICE_COUNT = ("chassis", "aggregated-devices", "ethernet", "device-count")
 class JunosDialect(Dialect[JunosEditor]):
     """Commands that take effect together, at one commit.
 
-    The commit of a private session cannot include the changes of another user.
+    The commit of an exclusive session cannot include the changes of another user. A private session would do
+    too, but older releases do not support ``commit confirmed`` in it.
     """
 
-    opening = ("configure private",)
+    opening = ("configure exclusive",)
     closing = ("commit and-quit",)
+    tentative_closing = "commit confirmed 15 and-quit"
+    confirmation = (*opening, *closing)
 
     def open(self, lines: Sequence[Line], other: Sequence[Line] = ()) -> JunosEditor:
         """Return an editor that also knows the ports in the lines of another version."""

@@ -11,10 +11,12 @@ from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.tickets.editor import Command, Editor, Entry
 from multicast_harness._internal.site.devices import Device
+from multicast_harness._internal.workflows.emit.effects import EffectTable
 
 _E = TypeVar("_E", bound=Editor)
 Setting = tuple[str, ...]
 """A line of a configuration, after the headers of the blocks that enclose it."""
+ALL_LINKS = "all links"
 
 
 class UnwritableError(Exception):
@@ -65,12 +67,21 @@ class Version:
 class Edit:
     """A command within the modes in ``context``. Without ``text``, it only enters the modes.
 
-    If the command cannot be printed, ``manual`` is a sentence that describes it.
+    If the command cannot be printed, ``manual`` is a sentence that describes it. An edit with
+    ``awaited`` is a pause until all members of that LAG are bundled, or until ``ALL_LINKS`` are up.
     """
 
     text: str
     context: tuple[str, ...] = ()
     manual: str = ""
+    awaited: str = ""
+
+
+class Stage(NamedTuple):
+    """Lines that are pasted together. ``awaited`` is the pause before them, as in ``Edit``."""
+
+    awaited: str
+    lines: tuple[str, ...]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -83,12 +94,17 @@ class Script:
     enter and leave configuration mode.
     """
 
-    lines: tuple[str, ...] = ()
+    stages: tuple[Stage, ...] = ()
     settings: tuple[str, ...] = ()
     manual: tuple[str, ...] = ()
     closing: tuple[str, ...] = ()
     notes: tuple[str, ...] = ()
     entered: tuple[str, ...] = field(default=(), repr=False)
+
+    @property
+    def lines(self) -> tuple[str, ...]:
+        """The lines of all stages."""
+        return tuple(line for stage in self.stages for line in stage.lines)
 
 
 class Dialect(ABC, Generic[_E]):
@@ -99,6 +115,9 @@ class Dialect(ABC, Generic[_E]):
     """The commands that enter configuration mode."""
     closing: tuple[str, ...] = ()
     """The commands that make the changes take effect, and leave configuration mode."""
+    tentative_closing = ""
+    """A replacement for the last closing command, whose changes are reverted unless they are confirmed."""
+    confirmation: tuple[str, ...] = ()
 
     def __init__(self, platform: str, data_name: str) -> None:
         self.platform = platform
@@ -145,6 +164,7 @@ class Draft(Generic[_E]):
         self.target = dialect.open(new.numbered(), old.numbered())
         self.edits: list[Edit] = []
         self.notes: list[str] = []
+        self.effects = EffectTable(old.device, (line.text for line in old.lines))
 
     def add(self, text: str, entry: Entry, context: tuple[str, ...] = ()) -> None:
         """Enter a command that configures an entry of the target."""
@@ -157,6 +177,8 @@ class Draft(Generic[_E]):
     def enter(self, edit: Edit) -> None:
         """Enter an edit as it is."""
         self.edits.append(edit)
+        if edit.awaited:
+            return
         for line in self.dialect.render([edit]):
             self.editor.execute(Command(file="", line=len(self.edits), text=line, device=""))
 

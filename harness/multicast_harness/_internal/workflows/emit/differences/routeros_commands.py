@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from difflib import SequenceMatcher
 
+from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
 from multicast_harness._internal.ingest.tickets.editor import CommandError
 from multicast_harness._internal.ingest.tickets.routeros import (
     BONDS,
@@ -18,7 +19,12 @@ from multicast_harness._internal.ingest.tickets.routeros import (
     listed,
     vlan_ids,
 )
-from multicast_harness._internal.workflows.emit.differences.model import Draft, Edit, UnwritableError
+from multicast_harness._internal.workflows.emit.differences.model import (
+    ALL_LINKS,
+    Draft,
+    Edit,
+    UnwritableError,
+)
 from multicast_harness._internal.workflows.emit.differences.routeros_items import (
     BRIDGES,
     comparable,
@@ -29,6 +35,7 @@ from multicast_harness._internal.workflows.emit.differences.routeros_items impor
     properties,
     without_names,
 )
+from multicast_harness._internal.workflows.emit.model import Scope
 
 _INTERFACE_MENUS = (BRIDGES, "interface ethernet", BONDS, "interface vlan", "interface list")
 """The menus whose items other items refer to, in the order in which they are created."""
@@ -46,6 +53,7 @@ class CommandWriter:
     def __init__(self, draft: Draft[RouterOsEditor], *, ports_first: bool) -> None:
         self._draft, self._editor, self._target = draft, draft.editor, draft.target
         self._ports_first = ports_first
+        self._has_restarted_links = False
 
     def write(self) -> None:
         """Create and change the items first, and remove the obsolete items last."""
@@ -175,11 +183,20 @@ class CommandWriter:
         if "l2mtu" in after.keys() - before.keys() and _L2MTU_NOTE not in self._draft.notes:
             self._draft.notes.append(_L2MTU_NOTE)
         if values:
+            self._pause_between_restarts(old.menu, values)
             self._draft.add(" ".join(filter(None, (self._set_command(old), _format(values)))), new)
         for key in unknown:
             place = self._draft.old.line_of(old).place
             manual = f"Set {key} of the item in {place} to its default, which an export does not show."
             self._draft.enter(Edit(text=f"{self._set_command(old)} !{key}", manual=manual))
+
+    def _pause_between_restarts(self, menu: str, keys: Iterable[str]) -> None:
+        """Let the links recover from one command that restarts all of them, before another one follows."""
+        rows = [row for key in keys for row in self._draft.effects.rows(Clause((f"/{menu}",), key))]
+        if any(row.interrupts is Scope.ALL_LINKS for row in rows):
+            if self._has_restarted_links:
+                self._draft.enter(Edit(text="", awaited=ALL_LINKS))
+            self._has_restarted_links = True
 
     def _set_command(self, item: Item) -> str:
         if item.is_added:

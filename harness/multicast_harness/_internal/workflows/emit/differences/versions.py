@@ -10,6 +10,7 @@ from typing import Any
 from multicast_harness._internal.ingest.configs.read import Configuration, read
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.ingest.switch_state import with_reported_mtu
 from multicast_harness._internal.workflows.emit.differences.cisco import CiscoDialect
 from multicast_harness._internal.workflows.emit.differences.junos import JunosDialect
 from multicast_harness._internal.workflows.emit.differences.model import Dialect, SourceLine, Version
@@ -52,6 +53,9 @@ def parse_text(text: str, like: Configuration | Version) -> Configuration:
     source = like.source if isinstance(like, Version) else like.ledger.source
     configuration = read(text, source, like.device.platform)
     assert configuration is not None
+    # The output of a command may have shown a default MTU that is not part of the text.
+    if like.device.is_mtu_reported:
+        return with_reported_mtu(configuration, like.device.packet)
     return configuration
 
 

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from dataclasses import dataclass, field
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field, replace
 from functools import lru_cache
 
 from multicast_harness._internal.workflows.emit.differences.model import (
+    ALL_LINKS,
     Draft,
+    Edit,
     Script,
+    Stage,
     UnwritableError,
     Version,
 )
@@ -62,6 +65,22 @@ def alternative_scripts(old: State, new: State) -> Iterator[Script]:
             yield script
 
 
+def made_tentative(script: Script, state: State) -> Script:
+    """Return a script whose changes the switch reverts unless they are confirmed, if the platform can."""
+    command = dialect_of(state).tentative_closing
+    if not command or not script.stages:
+        return script
+    if script.closing:
+        return replace(script, closing=(*script.closing[:-1], command))
+    *earlier, last = script.stages
+    return replace(script, stages=(*earlier, last._replace(lines=(*last.lines[:-1], command))))
+
+
+def confirmation(state: State) -> tuple[str, ...]:
+    """Return the commands that confirm a tentative script. Most platforms have none."""
+    return dialect_of(state).confirmation
+
+
 @lru_cache(maxsize=CACHE_SIZE)
 def _write(old: Version, new: Version, order: int) -> Script | str:
     """Return a verified script, or else the reason why there is none."""
@@ -74,25 +93,45 @@ def _write(old: Version, new: Version, order: int) -> Script | str:
 
     printed = [edit for edit in edits if not edit.manual]
     manual = [edit for edit in edits if edit.manual]
-    settings = tuple(dialect.render(printed))
-    lines: list[str] = []
-    closing: list[str] = []
-    if edits:
-        lines = [*dialect.opening, *settings]
-        # Manual edits belong to the same session, so that Junos commits the whole change at once.
-        (closing if manual else lines).extend(dialect.closing)
-    entered = [*lines, *dialect.render(manual), *closing]
+    stages: list[Stage] = []
+    settings: list[str] = []
+    closing = dialect.closing if manual else ()
+    parts = _split_at_pauses(printed) if edits else []
+    for number, (awaited, part) in enumerate(parts, 1):
+        commands = dialect.render(part)
+        if awaited == ALL_LINKS:
+            settings.append("# Wait until all links are up again.")
+        elif awaited:
+            settings.append(f"! Wait until all members of {awaited} are bundled.")
+        settings += commands
+        # Manual edits belong to the last session, so that Junos commits the whole change at once.
+        end = () if manual and number == len(parts) else dialect.closing
+        stages.append(Stage(awaited=awaited, lines=(*dialect.opening, *commands, *end)))
+    entered = [*(line for stage in stages for line in stage.lines), *dialect.render(manual), *closing]
     if reason := replay(old, new, entered):
         return reason
     sentences = [*(edit.manual for edit in manual), *_changed_free_text(old, new)]
     return Script(
-        lines=tuple(lines),
-        settings=settings,
+        stages=tuple(stages),
+        settings=tuple(settings),
         manual=tuple(dict.fromkeys(sentences)),
-        closing=tuple(closing),
+        closing=closing,
         notes=tuple(draft.notes),
         entered=tuple(entered),
     )
+
+
+def _split_at_pauses(edits: Sequence[Edit]) -> list[tuple[str, list[Edit]]]:
+    """Return the runs of edits between the pauses, each with the links that it waits for."""
+    parts: list[tuple[str, list[Edit]]] = []
+    for edit in edits:
+        if edit.awaited:
+            parts.append((edit.awaited, []))
+        elif parts:
+            parts[-1][1].append(edit)
+        else:
+            parts.append(("", [edit]))
+    return parts or [("", [])]
 
 
 def _changed_free_text(old: Version, new: Version) -> list[str]:

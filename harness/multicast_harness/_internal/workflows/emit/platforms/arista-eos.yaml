@@ -11,6 +11,8 @@ show:
 versions: [1, 2, 3]
 
 sources:
+  outputs: >-
+    Device output in the test data of ntc-templates
   avd: >-
     Templates and intended configurations of eos_cli_config_gen, part of Arista's configuration generator AVD
   words: >-
@@ -21,6 +23,32 @@ sources:
     Scripts that remove the allowed VLAN list from an EOS trunk
   remembered: >-
     General knowledge of EOS, which uses the same syntax as IOS to add and remove VLANs on a trunk
+
+checks:
+  querier:
+    command: show ip igmp snooping querier vlan {vlan}
+    note: The output must list the address of a querier for VLAN {vlan}.
+    source: remembered
+  groups:
+    command: show ip igmp snooping groups vlan {vlan}
+    expected: ["{group}"]
+    source: remembered
+  lag:
+    command: show port-channel summary
+    expected: ["Et{slot}(P"]
+    note: Recent releases call this command "show port-channel dense".
+    source: outputs
+    verified: true
+  link:
+    command: show interfaces {port}
+    expected: [line protocol is up]
+    source: outputs
+    verified: true
+  forwarding:
+    command: show spanning-tree interface {port}
+    expected: [forwarding]
+    unexpected: [discarding, learning]
+    source: remembered
 
 changes:
   snooping off:

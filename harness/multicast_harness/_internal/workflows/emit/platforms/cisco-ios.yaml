@@ -11,6 +11,12 @@ show:
 versions: [1, 2, 3]
 
 sources:
+  outputs: >-
+    Device output in the test data of ntc-templates and genieparser, and in public lab notes
+  reference-metro: >-
+    Cisco, Catalyst 3750 Metro Command Reference, system mtu
+  transcripts: >-
+    Public transcripts in which a VTP client rejects a VLAN
   reference-2960x: >-
     Cisco, Catalyst 2960-X Command Reference 15.0(2)EX, ip igmp snooping
   genie: >-
@@ -32,6 +38,76 @@ sources:
     Cisco, YANG models of IOS-XE 17 (igmp, vlan, switch and ethernet)
   remembered: >-
     General knowledge
+
+effects:
+  - setting: the system MTU
+    matches: ['system mtu(?: jumbo)? \d+']
+    before_release: 16
+    interrupts: switch
+    precondition: write down the output of "show system mtu" first, because the configuration may omit the value
+    in_configuration: false
+    checks: [system mtu]
+    changes: [mtu]
+    source: reference-metro
+    verified: true
+  - setting: the system MTU
+    matches: ['system mtu(?: jumbo)? \d+']
+    checks: [system mtu]
+    source: mtu-9000
+    verified: true
+  - setting: a VLAN
+    matches: ['vlan \d[\d,-]*$']
+    unless: vtp mode \w+
+    precondition: the switch must not be a VTP client, which "show vtp status" shows
+    changes: [vlan created]
+    source: transcripts
+    verified: true
+  - setting: a VLAN
+    matches: ['vlan \d[\d,-]*$']
+    when: vtp mode client
+    precondition: a VTP client rejects this command, so change the VLAN on the VTP server
+    is_unmet: true
+    source: transcripts
+    verified: true
+
+checks:
+  querier:
+    command: show ip igmp snooping querier vlan {vlan} detail
+    expected: ["operational state : Querier"]
+    source: outputs
+    verified: true
+  groups:
+    command: show ip igmp snooping groups vlan {vlan}
+    expected: ["{group}"]
+    source: outputs
+    verified: true
+  lag:
+    command: show etherchannel {number} summary
+    expected: ["{slot}(P)"]
+    source: outputs
+    verified: true
+  link:
+    command: show interfaces {port}
+    expected: [line protocol is up]
+    source: outputs
+    verified: true
+  forwarding:
+    command: show spanning-tree interface {port}
+    expected: [FWD]
+    unexpected: [BLK, LIS, LRN]
+    source: outputs
+    verified: true
+  vlan:
+    command: show vlan id {vlan}
+    expected: [active]
+    source: outputs
+    verified: true
+  system mtu:
+    command: show system mtu
+    expected: ["is {mtu} bytes"]
+    unexpected: [On next reload]
+    source: outputs
+    verified: true
 
 changes:
   snooping off:
@@ -129,8 +205,7 @@ changes:
     undo: no system mtu jumbo
     proof: show system mtu
     watch: >-
-      this takes effect only after a reload and applies to all gigabit ports; the 9000 series uses "system mtu
-      {mtu}" instead and needs no reload
+      this applies to all gigabit ports; the 9000 series uses "system mtu {mtu}" instead and needs no reload
     source: guide-3560
     verified: true
   port mtu:

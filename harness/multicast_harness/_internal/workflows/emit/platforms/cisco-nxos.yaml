@@ -13,6 +13,14 @@ show:
 versions: [1, 2, 3]
 
 sources:
+  outputs: >-
+    Device output in the test data of ntc-templates and genieparser, and in public lab notes
+  interfaces-9000: >-
+    Cisco, Nexus 9000 Interfaces Configuration Guide 10.6
+  operations-5000: >-
+    Cisco, Nexus 5000 Operations Guide and Interfaces Configuration Guide, vPC consistency checks
+  transcript: >-
+    A public transcript of a Nexus 9000; the guide for release 10.6 does not state this condition
   record: >-
     Log of commands tested on a Nexus 9000 with NX-OS 9.3(16)
   guide-7000: >-
@@ -26,6 +34,86 @@ sources:
     Ansible, cisco.nxos, modules for LAG interfaces and ACL interfaces
   remembered: >-
     General knowledge of NX-OS; no documentation was found for these commands
+
+effects:
+  - setting: the LACP rate
+    matches: [lacp rate]
+    interrupts: link
+    precondition: a member accepts this command only while it is shut down, so change one member at a time
+    needs_shutdown: true
+    checks: [lag]
+    source: transcript
+    verified: true
+  - setting: the LACP mode of suspension or convergence
+    matches: ["lacp (?:suspend-individual|graceful-convergence)"]
+    interrupts: link
+    precondition: a port channel accepts this command only while it is shut down
+    needs_shutdown: true
+    checks: [lag]
+    source: interfaces-9000
+    verified: true
+  - setting: the MTU of a port
+    matches: [mtu]
+    within: interface (?:Ethernet|port-channel).*
+    interrupts: link
+    checks: [link, lag]
+    changes: [mtu]
+    source: remembered
+  - setting: a setting that both vPC peers must share
+    matches: [switchport mode, switchport trunk native vlan, spanning-tree port type, channel-group]
+    only_on_mlag: true
+    precondition: change the vPC peer directly afterwards, because the secondary suspends the vPC until both agree
+    source: operations-5000
+    verified: true
+  - setting: a setting that both vPC peers must share
+    matches: [spanning-tree mode]
+    when: vpc domain
+    precondition: change the vPC peer directly afterwards, because the secondary suspends all vPCs until both agree
+    source: operations-5000
+    verified: true
+  - setting: a setting that both vPC peers must share
+    matches: [spanning-tree mode]
+    when: no graceful consistency-check
+    precondition: without the graceful consistency check, both vPC peers suspend all vPCs until both are changed
+    is_unmet: true
+    source: operations-5000
+    verified: true
+  - setting: a setting that both vPC peers must share
+    matches: [switchport mode, switchport trunk native vlan, spanning-tree port type, channel-group]
+    only_on_mlag: true
+    when: no graceful consistency-check
+    precondition: without the graceful consistency check, both vPC peers suspend the vPC until both are changed
+    is_unmet: true
+    source: operations-5000
+    verified: true
+
+checks:
+  querier:
+    command: show ip igmp snooping vlan {vlan}
+    expected: [IGMP querier present]
+    unexpected: [IGMP querier none]
+    source: outputs
+    verified: true
+  groups:
+    command: show ip igmp snooping groups vlan {vlan}
+    expected: ["{group}"]
+    source: outputs
+    verified: true
+  lag:
+    command: show port-channel summary interface port-channel {number}
+    expected: ["Eth{slot}(P)"]
+    source: outputs
+    verified: true
+  link:
+    command: show interface {port}
+    expected: ["{port} is up"]
+    source: outputs
+    verified: true
+  forwarding:
+    command: show spanning-tree interface {port}
+    expected: [FWD]
+    unexpected: [BLK, LRN]
+    source: remembered
 
 changes:
   snooping on:

@@ -13,6 +13,13 @@ sources:
   remembered: >-
     General knowledge of these switches; no documentation was found for these commands
 
+effects:
+  - setting: the frame size
+    matches: [port jumbo-frame]
+    interrupts: switch
+    changes: [mtu]
+    source: remembered
+
 changes:
   snooping on:
     - clicks: |
@@ -101,7 +108,7 @@ changes:
     lines: port jumbo-frame
     undo: no port jumbo-frame
     proof: show ports jumbo-frame
-    watch: this takes effect only after you save the configuration and reload, and it applies to all ports
+    watch: this applies to all ports
     source: remembered
     verified: false
   storm control:

@@ -19,6 +19,24 @@ sources:
   remembered: >-
     General knowledge of FastIron; no documentation was found for these commands
 
+effects:
+  - setting: the frame size
+    matches: [jumbo$]
+    interrupts: switch
+    changes: [mtu]
+    source: remembered
+
+checks:
+  querier:
+    command: show ip multicast vlan {vlan}
+    expected: [cfg active]
+    source: runbook
+    verified: true
+  groups:
+    command: show ip multicast group
+    expected: ["{group}"]
+    source: guide-7150
+
 changes:
   snooping on:
     lines: |
@@ -166,7 +184,7 @@ changes:
     lines: jumbo
     undo: no jumbo
     proof: show jumbo
-    watch: this takes effect only after "write memory" and a reload, and it applies to all ports
+    watch: this applies to all ports
     source: remembered
     verified: false
   storm control:

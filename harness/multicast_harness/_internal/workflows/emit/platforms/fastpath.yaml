@@ -11,6 +11,13 @@ sources:
   remembered: >-
     General knowledge of FASTPATH; no documentation was found for these commands
 
+checks:
+  querier:
+    command: show igmpsnooping querier vlan {vlan}
+    note: The operational state must be Querier, or Non-Querier if another device is the querier.
+    source: manual
+    verified: true
+
 changes:
   snooping on:
     lines: |

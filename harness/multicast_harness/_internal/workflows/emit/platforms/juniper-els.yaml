@@ -9,6 +9,8 @@ snoops_first: true
 mtu_header: 14
 
 sources:
+  outputs: >-
+    Device output in the test data of ntc-templates
   mtu: >-
     Juniper, Network Interfaces for EX4300 Switches (media MTU, encapsulation overhead)
   statements: >-
@@ -19,6 +21,37 @@ sources:
     Juniper, YANG models of Junos 23.4R2 for the EX Series (protocols and interfaces)
   remembered: >-
     General knowledge of Junos; no documentation was found for these commands
+
+effects:
+  - setting: the MTU of a port
+    matches: ['interfaces (?:interface-range )?\S+ mtu']
+    interrupts: link
+    checks: [link, lag]
+    changes: [mtu]
+    source: mtu
+    verified: true
+
+checks:
+  groups:
+    command: show igmp snooping membership vlan {vlan_name}
+    expected: ["{group}"]
+    source: statements
+    verified: true
+  lag:
+    command: show lacp interfaces {member}
+    expected: [Collecting distributing]
+    source: outputs
+    verified: true
+  link:
+    command: show interfaces {port}
+    expected: [Physical link is Up]
+    source: outputs
+    verified: true
+  forwarding:
+    command: show spanning-tree interface {port}
+    expected: [FWD]
+    unexpected: [BLK, LRN]
+    source: remembered
 
 changes:
   snooping on:
@@ -88,8 +121,7 @@ changes:
     undo: delete interfaces {port} mtu
     proof: show interfaces {port}
     watch: >-
-      the value includes the 14-byte Ethernet header; add 4 on a tagged port, and do not exceed 9216; the port
-      goes down briefly
+      the value includes the 14-byte Ethernet header; add 4 on a tagged port, and do not exceed 9216
     source: mtu
     verified: true
   storm control:

@@ -8,6 +8,8 @@ versions: [1, 2, 3]
 mtu_header: 14
 
 sources:
+  outputs: >-
+    Device output in the test data of ntc-templates
   mtu: >-
     Juniper, Network Interfaces for EX4300 Switches (media MTU, encapsulation overhead)
   statements: >-
@@ -18,6 +20,36 @@ sources:
     The Gathering, published configurations of its EX switches (gathering/tgmanage)
   remembered: >-
     General knowledge of Junos; no documentation was found for these commands
+
+effects:
+  - setting: the MTU of a port
+    matches: ['interfaces (?:interface-range )?\S+ mtu']
+    interrupts: link
+    checks: [link, lag]
+    changes: [mtu]
+    source: mtu
+    verified: true
+
+checks:
+  groups:
+    command: show igmp-snooping membership vlan {vlan_name}
+    expected: ["{group}"]
+    source: remembered
+  lag:
+    command: show lacp interfaces {member}
+    expected: [Collecting distributing]
+    source: outputs
+    verified: true
+  link:
+    command: show interfaces {port}
+    expected: [Physical link is Up]
+    source: outputs
+    verified: true
+  forwarding:
+    command: show spanning-tree interface {port}
+    expected: [FWD]
+    unexpected: [BLK, LRN]
+    source: remembered
 
 changes:
   snooping off:
@@ -96,8 +128,7 @@ changes:
     undo: delete interfaces {port} mtu
     proof: show interfaces {port}
     watch: >-
-      the value includes the 14-byte Ethernet header; add 4 on a tagged port, and do not exceed 9216; the port
-      goes down briefly
+      the value includes the 14-byte Ethernet header; add 4 on a tagged port, and do not exceed 9216
     source: mtu
     verified: true
   storm control:

@@ -7,6 +7,10 @@ versions: [2, 3]
 snoops_first: true
 
 sources:
+  outputs: >-
+    Device output in the RouterOS manual and in the test data of ntc-templates
+  mtu: >-
+    MikroTik help, MTU in RouterOS
   snooping: >-
     MikroTik help, Bridge IGMP/MLD snooping
   switching: >-
@@ -16,6 +20,62 @@ sources:
     options)
   remembered: >-
     General knowledge of RouterOS; no documentation was found for these commands
+
+effects:
+  - setting: the L2MTU of a port
+    matches: [l2mtu]
+    within: /interface ethernet
+    interrupts: all links
+    checks: [link, lag]
+    changes: [mtu]
+    source: mtu
+    verified: true
+  - setting: a main property of a bridge
+    matches: [igmp-snooping, vlan-filtering, protocol-mode, fast-forward]
+    within: /interface bridge
+    interrupts: bridge
+    checks: [forwarding]
+    changes: [snooping on, snooping off]
+    source: switching
+    verified: true
+  - setting: a property of a bond
+    matches: [mode, lacp-rate, transmit-hash-policy, link-monitoring, min-links, mii-interval, "(?:up|down)-delay"]
+    within: /interface bonding
+    interrupts: link
+    checks: [link, lag]
+    source: remembered
+  - setting: the primary port or the ARP monitor of a bond
+    matches: [primary, 'arp-(?:interval|ip-targets)', mlag-id]
+    within: /interface bonding
+    checks: [lag]
+    source: remembered
+
+checks:
+  querier:
+    command: /interface bridge monitor {bridge} once
+    source: snooping
+    verified: true
+  groups:
+    command: /interface bridge mdb print
+    expected: ["{group}"]
+    source: snooping
+    verified: true
+  lag:
+    command: /interface bonding monitor {lag} once
+    expected: [lacp-partner-system-id]
+    note: The field active-ports must list {members}.
+    source: outputs
+    verified: true
+  link:
+    command: /interface ethernet monitor {port} once
+    expected: ["status: link-ok"]
+    source: outputs
+    verified: true
+  forwarding:
+    command: /interface bridge port monitor [find interface={port}] once
+    expected: ["forwarding: yes"]
+    source: outputs
+    verified: true
 
 changes:
   snooping on:
@@ -102,8 +162,7 @@ changes:
       /interface ethernet set {port} mtu=1500
     proof: /interface print
     watch: >-
-      the link goes down briefly, and the maximum l2mtu depends on the model; note the previous l2mtu, because
-      the undo commands do not restore it
+      the maximum l2mtu depends on the model; note the previous l2mtu, because the undo commands do not restore it
     source: remembered
     verified: false
   storm control:

@@ -3,28 +3,59 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.emit import data
-from multicast_harness._internal.workflows.emit.differences import Check, list_checks, supports, write_change
+from multicast_harness._internal.workflows.emit.differences import (
+    ALL_LINKS,
+    Check,
+    Script,
+    confirmation,
+    list_checks,
+    made_tentative,
+    supports,
+    write_change,
+)
+from multicast_harness._internal.workflows.emit.model import Effect, Scope
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.procedures.instructions.model import (
     CommandBlock,
     CommandKind,
     Instructions,
 )
+from multicast_harness._internal.workflows.procedures.instructions.switch_checks import (
+    member_check,
+    state_checks,
+)
 from multicast_harness._internal.workflows.procedures.ordering.assessments import assessment_of
+from multicast_harness._internal.workflows.procedures.ordering.multicast_templates import (
+    SESSIONS,
+    multicast_steps,
+)
 from multicast_harness._internal.workflows.procedures.ordering.steps import StepTransition
 from multicast_harness._internal.workflows.procedures.ordering.switch_commands import (
     ChosenCommands,
     choose_commands,
     switch_changes,
 )
+from multicast_harness._internal.workflows.procedures.ordering.switch_effects import (
+    applied_effects,
+    switch_outages,
+)
 from multicast_harness._internal.workflows.procedures.ordering.switch_settings import settings_to_change
 
 _NO_COMMANDS = "Enter no commands, because this step changes no line of the configuration."
-_IN_PLACE_NOTE = "If a line replaces another, change it in place. Removing it first can interrupt traffic."
+_IN_PLACE_NOTE = (
+    "If a line replaces another, change it in place, or add it first with a free sequence number. Removing "
+    "the old line first can interrupt traffic."
+)
+_CONFIRM_NOTE = (
+    "Enter these lines only if all checks have passed. Without them, the switch reverts the change when the "
+    'minutes of "commit confirmed" have elapsed.'
+)
+_RECOVERY_NOTE = "First wait until all links are up again, and until the cluster has recovered."
 _ACCESS_LIST_NOTE = "Ignore the sequence numbers and the counters. The switch may print ports by their names."
 _VLAN_LIST_NOTE = "The switch may print a long list of VLANs on several lines."
 _VLAN_BLOCK_NOTE = (
@@ -37,12 +68,26 @@ def switch_instructions(transition: StepTransition) -> Instructions:
     instructions = Instructions()
     for name, before, after in switch_changes(transition):
         part = Instructions(
-            commands=tuple(_change(name, before=before, after=after)),
-            checks=tuple(_checks(name, before.switches.get(name), after.switches.get(name))),
+            commands=tuple(_change(name, before=before, after=after, is_tentative=True)),
+            checks=tuple(_checks(name, before, after)),
             undo=tuple(_change(name, before=after, after=before)),
         )
         instructions = instructions.then(part)
     return instructions
+
+
+def confirmations(transition: StepTransition) -> list[CommandBlock]:
+    """Return the commands that keep the tentative changes of a step. They follow all checks of the step."""
+    blocks = []
+    for name, before, after in switch_changes(transition):
+        if name not in before.switches or name not in after.switches:
+            continue
+        has_commands = bool(choose_commands(name, before, after).script.stages)
+        if has_commands and (lines := confirmation(after.switches[name])):
+            blocks.append(
+                CommandBlock(devices=(name,), lines=lines, kind=CommandKind.SWITCH, notes=(_CONFIRM_NOTE,))
+            )
+    return blocks
 
 
 def save_commands(transitions: Sequence[StepTransition]) -> tuple[CommandBlock, ...]:
@@ -77,8 +122,10 @@ def _manual(name: str, *sentences: str, notes: Sequence[str] = ()) -> CommandBlo
     return CommandBlock(devices=(name,), lines=sentences, kind=CommandKind.MANUAL, notes=tuple(notes))
 
 
-def _change(name: str, before: SiteState, after: SiteState) -> Iterator[CommandBlock]:
-    """Yield the blocks that take a switch from one state to another."""
+def _change(
+    name: str, before: SiteState, after: SiteState, *, is_tentative: bool = False
+) -> Iterator[CommandBlock]:
+    """Yield the blocks that take a switch from one state to another. The first block has the warnings."""
     old, new = before.switches.get(name), after.switches.get(name)
     if new is None:
         yield _manual(name, "Disconnect the switch.")
@@ -88,36 +135,72 @@ def _change(name: str, before: SiteState, after: SiteState) -> Iterator[CommandB
         return
 
     chosen = choose_commands(name, before, after)
-    script = chosen.script
-    # Only the first block carries the warnings.
-    warnings = list(_warnings(chosen, before))
+    rows = [effect.row for effect in applied_effects(old, new)]
     if chosen.withheld:
-        sentences = settings_to_change(old, new) or [_NO_COMMANDS]
-        reason = f"The commands are withheld, because {chosen.withheld}."
-        notes = [reason, *warnings]
-        if len(sentences) > 1:
-            notes.append(_IN_PLACE_NOTE)
-        yield _manual(name, *sentences, notes=notes)
-    elif script.lines:
-        yield CommandBlock(
-            devices=(name,), lines=script.lines, kind=CommandKind.SWITCH, notes=(*script.notes, *warnings)
-        )
-        if script.manual:
-            yield _manual(name, *script.manual)
+        first, *others = _without_editor(old, new, chosen.withheld)
     else:
-        sentences = list(script.manual) or [_NO_COMMANDS]
-        yield _manual(name, *sentences, notes=warnings)
+        script = made_tentative(chosen.script, new) if is_tentative else chosen.script
+        first, *others = _script_blocks(name, script, before)
+    warnings = [*_effect_notes(name, rows, before, after), *_warnings(chosen, before)]
+    yield replace(first, notes=(*first.notes, *warnings))
+    yield from others
+    if any(row.interrupts is Scope.SWITCH for row in rows):
+        yield from _save(name, new)
+        yield CommandBlock(
+            devices=(name,),
+            lines=("reload",),
+            kind=CommandKind.SWITCH,
+            notes=("Confirm the prompt, and wait for the switch.",),
+            is_tested=supports(new),
+        )
 
+
+def _script_blocks(name: str, script: Script, state: SiteState) -> Iterator[CommandBlock]:
+    """Yield the blocks of a verified script. There is at least one."""
+    notes = script.notes
+    for stage in script.stages:
+        if stage.awaited == ALL_LINKS:
+            notes = (*notes, _RECOVERY_NOTE)
+        elif stage.awaited:
+            yield from member_check(name, stage.awaited, state)
+        yield CommandBlock(devices=(name,), lines=stage.lines, kind=CommandKind.SWITCH, notes=notes)
+        notes = ()
+    if script.manual or not script.stages:
+        yield _manual(name, *(script.manual or [_NO_COMMANDS]))
     if script.closing:
         yield CommandBlock(devices=(name,), lines=script.closing, kind=CommandKind.SWITCH)
-    if chosen.needs_restart:
-        yield from _save_and_restart(name, new)
 
 
-def _save_and_restart(name: str, switch: Switch) -> Iterator[CommandBlock]:
-    yield from _save(name, switch)
-    note = "The new MTU takes effect only after a restart. Confirm the prompt, and wait for the switch."
-    yield CommandBlock(devices=(name,), lines=("reload",), kind=CommandKind.SWITCH, notes=(note,))
+def _without_editor(old: Switch, new: Switch, reason: str) -> Iterator[CommandBlock]:
+    """Yield the settings to change by hand, and the untested commands for the multicast settings."""
+    steps = multicast_steps(old, new)
+    sentences = settings_to_change(old, new, omits_multicast=bool(steps))
+    if sentences or not steps:
+        notes = [f"The commands are withheld, because {reason}."]
+        if len(sentences) > 1:
+            notes.append(_IN_PLACE_NOTE)
+        yield _manual(new.name, *(sentences or [_NO_COMMANDS]), notes=notes)
+    if steps:
+        opening, closing = SESSIONS[new.device.platform]
+        commands = [line for step in steps for line in step.lines]
+        yield CommandBlock(
+            devices=(new.name,),
+            lines=(*opening, *commands, *closing),
+            kind=CommandKind.SWITCH,
+            notes=tuple(dict.fromkeys(_sentence(step.watch) for step in steps if step.watch)),
+            is_tested=False,
+        )
+
+
+def _effect_notes(name: str, rows: Sequence[Effect], before: SiteState, after: SiteState) -> list[str]:
+    """Return the interruptions of the links in use, and the preconditions of the commands."""
+    clauses = [row.interruption for switch, row in switch_outages(before, after).rows if switch == name]
+    clauses += [row.precondition for row in rows if row.precondition]
+    return [_sentence(clause) for clause in dict.fromkeys(clauses)]
+
+
+def _sentence(clause: str) -> str:
+    return f"{clause[0].upper()}{clause[1:]}."
 
 
 def _warnings(chosen: ChosenCommands, state: SiteState) -> Iterator[str]:
@@ -135,8 +218,9 @@ def _warnings(chosen: ChosenCommands, state: SiteState) -> Iterator[str]:
         yield "Paste all lines at once, because a link does not work until the last of them."
 
 
-def _checks(name: str, old: Switch | None, new: Switch | None) -> Iterator[CommandBlock]:
-    """Yield the blocks that show whether a switch has its new configuration."""
+def _checks(name: str, before: SiteState, after: SiteState) -> Iterator[CommandBlock]:
+    """Yield the blocks that show whether a switch has its new configuration, and whether that works."""
+    old, new = before.switches.get(name), after.switches.get(name)
     if old is None or new is None:
         state = "down" if new is None else "up"
         yield _manual(name, f"Check on the neighbouring devices that the links to the switch are {state}.")
@@ -156,10 +240,10 @@ def _checks(name: str, old: Switch | None, new: Switch | None) -> Iterator[Comma
             expected=check.expected,
             unexpected=check.unexpected,
         )
-    if old.device.platform == "cisco-ios" and old.device.mtu != new.device.mtu:
-        size = new.device.max_packet_size()
-        yield _manual(name, f'Check that "show system mtu" prints {size} bytes as the current value.')
-    if not checks or change.commands.manual:
+    operational = list(state_checks(name, before, after))
+    yield from operational
+    is_complete = bool(checks or (operational and are_lines_known)) and not change.commands.manual
+    if not is_complete:
         yield _manual(name, "Check that the running configuration has each setting that was changed by hand.")
 
 

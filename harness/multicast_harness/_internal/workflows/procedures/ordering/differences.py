@@ -12,6 +12,7 @@ from multicast_harness._internal.site.port_index import member_vlans, untagged_v
 from multicast_harness._internal.workflows.change_check.line_diff import changed_settings
 from multicast_harness._internal.workflows.emit.differences import settings_differ, supports
 from multicast_harness._internal.workflows.needs.state import SiteState
+from multicast_harness._internal.workflows.procedures.ordering.switch_effects import restarted_ports
 from multicast_harness._internal.workflows.procedures.ordering.switch_settings import (
     ChangedLine,
     changed_lines,
@@ -83,7 +84,7 @@ def ports_for(state: SiteState, goal: SiteState, switch: str, host: str) -> froz
     if current is None or target is None:
         return frozenset()
     host_ports = _connected_ports(state, goal, switch, host)
-    changed_host_ports = host_ports.intersection(changed_ports(current, target))
+    changed_host_ports = host_ports & {*changed_ports(current, target), *restarted_ports(current, target)}
     ports: set[str] = set()
     for name in changed_host_ports:
         # A port that only inherits a global setting, such as the MTU, changes with the rest of the switch.

@@ -19,7 +19,6 @@ from multicast_harness._internal.workflows.emit.differences import (
     intermediate_configurations,
     write_change,
 )
-from multicast_harness._internal.workflows.emit.ios_releases import has_unified_mtu
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.needs.delivery import Health
@@ -32,6 +31,7 @@ from multicast_harness._internal.workflows.procedures.ordering.steps import (
     StepTransition,
     perform,
 )
+from multicast_harness._internal.workflows.procedures.ordering.switch_effects import switch_outages
 from multicast_harness._internal.workflows.procedures.ordering.transients import list_phases
 
 
@@ -57,13 +57,11 @@ class Interruption:
 class ChosenCommands:
     """The commands for one direction of a change. If ``withheld`` states a reason, the script is empty.
 
-    With ``needs_restart``, the change takes effect only when the switch has saved it and restarted. With
-    ``is_urgent``, the commands interrupt a link, which is safe only as long as the step's phases assume.
+    With ``is_urgent``, the commands interrupt a link, which is safe only as long as the step's phases assume.
     """
 
     script: Script
     withheld: str = ""
-    needs_restart: bool = False
     is_urgent: bool = False
     interruption: Interruption = Interruption()
 
@@ -89,7 +87,7 @@ def switch_changes(transition: StepTransition) -> Iterator[tuple[str, SiteState,
 def predict_interruption(transition: StepTransition) -> Interruption:
     """Return the needs that the switch commands of a step interrupt, in the best order that is known."""
     needs: list[str] = []
-    harm = None
+    harm = _reload_harm(transition)
     for name, before, after in switch_changes(transition):
         if name in before.switches and name in after.switches:
             interruption = choose_commands(name, before, after).interruption
@@ -112,19 +110,14 @@ def choose_commands(name: str, before: SiteState, after: SiteState) -> ChosenCom
 def _choose(name: str, before: SiteState, after: SiteState) -> ChosenCommands:
     """Assess the alternative orders of the commands for a switch, and return the least harmful order."""
     old, new = before.switches[name], after.switches[name]
-    evaluator = _Evaluator(name, before, after)
-    restart_states = []
-    if _needs_restart(old, new):
-        while_restarting = replace(after, off=after.off | {name})
-        restart_states.append((f"{name} must restart for its new MTU", while_restarting))
+    evaluator = _Evaluator(before, after)
     withheld = write_change(old, new).withheld
     if withheld:
-        no_commands = ChosenCommands(script=Script(), withheld=withheld)
-        return evaluator.assess(no_commands, restart_states)
+        return ChosenCommands(script=Script(), withheld=withheld)
 
     candidates = []
     for script in alternative_scripts(old, new):
-        states = [*_states_between_commands(name, script, before, after), *restart_states]
+        states = list(_states_between_commands(name, script, before, after))
         candidate = evaluator.assess(ChosenCommands(script=script), states)
         candidates.append(candidate)
         if not candidate.interruption.needs:
@@ -149,19 +142,25 @@ def _severity(commands: ChosenCommands) -> tuple[bool, int]:
     return loses_quorum, len(commands.interruption.needs)
 
 
-def _needs_restart(old: Switch, new: Switch) -> bool:
-    """Return whether a switch gets a global MTU that its release of IOS applies only after a restart."""
-    if new.device.platform != "cisco-ios" or old.device.mtu == new.device.mtu:
-        return False
-    return not has_unified_mtu(new.device)
+def _reload_harm(transition: StepTransition) -> Harm | None:
+    """Describe the harm if a running node has no quorum while a switch restarts for its new settings.
+
+    A node that lacks quorum before the step is not excused, because that fault may only be predicted.
+    """
+    if not switch_outages(transition.before, transition.after).reloading:
+        return None
+    while_off = list_phases(transition)[0]
+    membership = Assessment(while_off.state).membership
+    if membership.quorate.issuperset(transition.after.running):
+        return None
+    return Harm(effect=f"{membership.problem} for a while", cause=while_off.cause)
 
 
 class _Evaluator:
     """Compares the states between the commands of a switch with the states before and after them."""
 
-    def __init__(self, name: str, before: SiteState, after: SiteState) -> None:
+    def __init__(self, before: SiteState, after: SiteState) -> None:
         self._before, self._after = before, after
-        self._needs_restart = _needs_restart(before.switches[name], after.switches[name])
 
     @cached_property
     def _lasting_losses(self) -> set[_Loss]:
@@ -186,7 +185,7 @@ class _Evaluator:
         for cause, state in states:
             assessment = Assessment(replace(state, previous=self._before))
             losses = self._temporary_losses(assessment)
-            covered = self._covered_by_phases(losses, state)
+            covered = losses & self._phase_losses if losses else losses
             if covered:
                 is_urgent = True
             uncovered = losses - covered
@@ -197,9 +196,7 @@ class _Evaluator:
                     effect=f"{assessment.needs[QUORUM].reason} while the switch is configured", cause=cause
                 )
         interruption = Interruption(needs=tuple(dict.fromkeys(interrupted)), harm=harm)
-        return replace(
-            commands, interruption=interruption, is_urgent=is_urgent, needs_restart=self._needs_restart
-        )
+        return replace(commands, interruption=interruption, is_urgent=is_urgent)
 
     def _temporary_losses(self, assessment: Assessment) -> set[_Loss]:
         """Return the losses of an intermediate state that are due to the order of the commands."""
@@ -207,14 +204,6 @@ class _Evaluator:
         if not losses:
             return losses  # This saves assessing the states before and after the step.
         return losses - self._lasting_losses
-
-    def _covered_by_phases(self, losses: set[_Loss], state: SiteState) -> set[_Loss]:
-        """Return the losses of an intermediate state that also occur while links restart."""
-        # A restart of the switch lasts much longer than the phases.
-        is_switch_restart = state.off != self._after.off
-        if not losses or is_switch_restart:
-            return set()
-        return losses & self._phase_losses
 
 
 def _losses(assessment: Assessment) -> set[_Loss]:

@@ -6,10 +6,12 @@ listed if all its ports change in the same step. Otherwise, each step describes 
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
 
+from multicast_harness._internal.ingest.configs.base.classify import is_negated
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
@@ -23,10 +25,14 @@ from multicast_harness._internal.workflows.change_check.line_diff import (
     ignored_lines,
     indented_contexts,
 )
+from multicast_harness._internal.workflows.change_check.switches.multicast_settings import is_multicast_change
 from multicast_harness._internal.workflows.procedures.ordering.block_headers import shared_headers
 
 _GLOBAL_SETTINGS = ""
 """The subject of the lines that belong to neither a port nor a VLAN."""
+_KEEPS_TRAFFIC_FLOWING = re.compile(
+    r"^(?:access-list \S+ |(?:seq |rule )?\d+ )?permit |querier|multicast active"
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -123,16 +129,30 @@ def _lists_ports(change: SettingChange) -> bool:
     return not keywords.isdisjoint(words)
 
 
-def settings_to_change(old: Switch, new: Switch) -> list[str]:
+def moving_lines(old: Switch, new: Switch) -> Iterator[tuple[ChangedLine, frozenset[str]]]:
+    """Yield each line that changes between two states of a switch, with its ports and VLANs that change."""
+    for before, after in _source_pairs(old, new):
+        for line in changed_lines(before, after):
+            moving = set()
+            for name in line.subjects or {_GLOBAL_SETTINGS}:
+                if old.source(name) is before and new.source(name) is after:
+                    moving.add(name)
+            if moving:
+                yield line, frozenset(moving - {_GLOBAL_SETTINGS})
+
+
+def settings_to_change(old: Switch, new: Switch, *, omits_multicast: bool = False) -> list[str]:
     """Return a sentence for each setting that differs between two states of a switch, without secrets."""
     due_lines, other_lines = [], []
     for before, after in _source_pairs(old, new):
         for line in changed_lines(before, after):
+            if omits_multicast and is_multicast_change(line.change):
+                continue
             if _is_due(line, old, new, before, after):
                 due_lines.append(line)
             else:
                 other_lines.append(line)
-    sentences = [_describe_line(line.change) for line in due_lines]
+    sentences = [_describe_line(line.change) for line in sorted(due_lines, key=_rank)]
 
     # A shared line that is not due yet cannot be entered as it is, so the effect on each port is described.
     undescribed_ports = _ports_of_shared_lines(other_lines) - _ports_of_shared_lines(due_lines)
@@ -142,6 +162,15 @@ def settings_to_change(old: Switch, new: Switch) -> list[str]:
             sentences.append(sentence)
     sentences += _describe_management(old.configuration, new.configuration)
     return list(dict.fromkeys(sentences))
+
+
+def _rank(line: ChangedLine) -> int:
+    """Return a sort key by which permits and queriers are added first, and removed last."""
+    clause = line.change.setting.clause
+    if not _KEEPS_TRAFFIC_FLOWING.search(clause.text):
+        return 1
+    is_turned_on = (line.change.kind == "removed") == is_negated(clause)
+    return 0 if is_turned_on else 2
 
 
 def _ports_of_shared_lines(lines: Sequence[ChangedLine]) -> set[str]:

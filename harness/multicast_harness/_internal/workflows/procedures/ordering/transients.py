@@ -2,32 +2,45 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterator
+from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import chain
 
 from multicast_harness._internal.ingest.draft.site_network.hosts import Bundling, Host
 from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.site.hosts import OVS_INTERNAL
+from multicast_harness._internal.text import join_names
+from multicast_harness._internal.workflows.emit.model import BRIEF_INTERRUPTION_S, SWITCH_RESTART_S
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.needs.switching import Outage, PortKey
 from multicast_harness._internal.workflows.procedures.ordering.restarts import decide_restarts
 from multicast_harness._internal.workflows.procedures.ordering.steps import StepTransition
+from multicast_harness._internal.workflows.procedures.ordering.switch_effects import (
+    SwitchOutages,
+    ends_of,
+    switch_outages,
+)
 
-LINK_RESTART_S = 2.0
+LINK_RESTART_S = BRIEF_INTERRUPTION_S
 """The assumed time for which an interface that restarts is down."""
 _NEGOTIATION_S = 3.0
 """The time that LACP needs to bring up a LAG."""
+_LINK_RECOVERY_S = 3.0
+"""The time that kronosnet needs to bring a link up again."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class TransientPhase:
-    """A state that lasts from ``from_s`` until ``until_s`` after the start of a step."""
+    """A state that lasts from ``from_s`` until ``until_s`` after the start of a step.
+
+    Its interruptions have lasted since ``since_s``.
+    """
 
     from_s: float
     until_s: float
     state: SiteState
     cause: str
+    since_s: float = 0.0
 
 
 @dataclass(slots=True)
@@ -44,6 +57,12 @@ class _Blocking:
         """Return the ports and VLANs that are still blocked at a time."""
         return frozenset(port_vlan for port_vlan, end_s in self.ends_s.items() if end_s > at_s)
 
+    def extend(self, port: PortKey, vlans: frozenset[int], until_s: float, cause: str) -> None:
+        """Block some VLANs of a port at least until a time."""
+        for vlan in vlans:
+            self.ends_s[port, vlan] = max(until_s, self.ends_s.get((port, vlan), 0.0))
+        self.causes.setdefault(until_s, cause)
+
 
 def list_phases(transition: StepTransition) -> list[TransientPhase]:
     """Return the states between the start of a step and its final state."""
@@ -52,6 +71,9 @@ def list_phases(transition: StepTransition) -> list[TransientPhase]:
         return []
     restarting = frozenset(card for card in after.switching.port_of if _restarts(before, after, card))
     blocking = _all_blocking(before, after, restarting)
+    outages = switch_outages(before, after)
+    if outages.reloading:
+        return _reload_phases(after, outages.reloading)
 
     # A phase ends whenever an interruption does, and it includes all interruptions that last longer.
     phases = []
@@ -62,7 +84,52 @@ def list_phases(transition: StepTransition) -> list[TransientPhase]:
         state = replace(after, outage=outage)
         phases.append(TransientPhase(from_s=from_s, until_s=until_s, state=state, cause=cause))
         from_s = until_s
+    return [*phases, *_later_restart_phases(after, outages)]
+
+
+def _reload_phases(after: SiteState, names: Sequence[str]) -> list[TransientPhase]:
+    """Return the state while some switches restart, and then the states in which their ports block."""
+    while_off = replace(after, off=after.off.union(names), lasts_s=SWITCH_RESTART_S)
+    cause = f"{join_names(names)} must restart for the change"
+    phases = [TransientPhase(from_s=0.0, until_s=SWITCH_RESTART_S, state=while_off, cause=cause)]
+    blocking = _blocking_by_spanning_tree(while_off, after, restarting=frozenset())
+    from_s = 0.0
+    for until_s, cause in sorted(blocking.causes.items()):
+        phases.append(
+            TransientPhase(
+                since_s=SWITCH_RESTART_S,
+                from_s=SWITCH_RESTART_S + from_s,
+                until_s=SWITCH_RESTART_S + until_s,
+                state=replace(after, outage=Outage(blocked=blocking.blocked_at(from_s))),
+                cause=cause,
+            )
+        )
+        from_s = until_s
     return phases
+
+
+def _later_restart_phases(after: SiteState, outages: SwitchOutages) -> Iterator[TransientPhase]:
+    """Yield a state for each restart that follows a pause, such as that of the second member of a LAG."""
+    for at_s in sorted(set().union(*outages.restarts.values()) - {0.0}):
+        cards = set()
+        for card, cable in after.cables.items():
+            if outages.restarts_at((cable.switch, cable.port), at_s):
+                cards.add(card)
+        yield TransientPhase(
+            since_s=at_s,
+            from_s=at_s,
+            until_s=at_s + LINK_RESTART_S,
+            state=replace(after, outage=Outage(cards=frozenset(cards & after.switching.port_of.keys()))),
+            cause="a further command restarts a link",
+        )
+
+
+def spare_time_s(phase: TransientPhase, after: SiteState) -> float:
+    """Return how much longer a phase could last before the nodes that it separates form a new membership."""
+    # A new membership forms when both the token timeout and the consensus timeout have expired.
+    timeouts_s = [config.token_s + config.consensus_s for config in after.running.values()]
+    interruption_s = phase.until_s - phase.since_s + negotiation_s(phase, after) + _LINK_RECOVERY_S
+    return min(timeouts_s, default=0.0) - interruption_s
 
 
 def _has_same_network(before: SiteState, after: SiteState) -> bool:
@@ -81,7 +148,28 @@ def _all_blocking(before: SiteState, after: SiteState, restarting: frozenset[Car
     if restarting:
         card = min(restarting)
         causes[LINK_RESTART_S] = f"the link of {card.name} on {card.host} restarts"
-    return _Blocking(ends_s=ends_s, causes=causes)
+    blocking = _Blocking(ends_s=ends_s, causes=causes)
+    _add_switch_outages(blocking, after, switch_outages(before, after))
+    return blocking
+
+
+def _add_switch_outages(blocking: _Blocking, after: SiteState, outages: SwitchOutages) -> None:
+    """Add the ports that a switch's commands stop, and the links between switches that they restart."""
+    for key, stopped in outages.stopped.items():
+        blocking.extend(key, stopped.vlans, stopped.until_s, stopped.cause)
+    if not outages.restarts:
+        return
+    for near, far in after.switching.trunks:
+        for port in (near, far):
+            restarting = [outages.restarts_at(end, 0.0) for end in ends_of(port)]
+            if not any(restarting):
+                continue
+            # A LAG keeps forwarding unless all its members restart together.
+            vlans = port.vlans if all(restarting) else frozenset()
+            until_s = LINK_RESTART_S + max(near.delay_s, far.delay_s)
+            if port.bundling is Bundling.LACP:
+                until_s += _NEGOTIATION_S
+            blocking.extend(port.key, vlans, until_s, f"the link of {port.title} restarts")
 
 
 def _blocking_by_spanning_tree(before: SiteState, after: SiteState, restarting: frozenset[Card]) -> _Blocking:
@@ -111,7 +199,7 @@ def _blocking_by_restarted_vlans(before: SiteState, after: SiteState) -> _Blocki
     for name, host in after.powered_hosts.items():
         for interface in sorted(restarted_vlans(before, after, name)):
             blocking.causes.setdefault(LINK_RESTART_S, f"{interface} on {name} restarts")
-            for port_vlan in _port_vlans(after, host, interface):
+            for port_vlan in port_vlans(after, host, interface):
                 blocking.ends_s[port_vlan] = LINK_RESTART_S
     return blocking
 
@@ -131,8 +219,14 @@ def _restarts(before: SiteState, after: SiteState, card: Card) -> bool:
 
 
 def restarts_link(before: SiteState, after: SiteState, card: Card) -> bool:
-    """Return whether a card gets another cable, LAG, bond, bridge or MTU, or whether a tool restarts it."""
-    if before.cables[card] != after.cables[card]:
+    """Return whether a card loses its carrier at the start of a step.
+
+    It does if it gets another cable, LAG, bond, bridge or MTU, or if a tool or its switch restarts it.
+    """
+    cable = after.cables[card]
+    if before.cables[card] != cable:
+        return True
+    if switch_outages(before, after).restarts_at((cable.switch, cable.port), 0.0):
         return True
     return _port_changes_lag(before, after, card) or _host_restarts_card(before, after, card)
 
@@ -168,7 +262,7 @@ def restarted_vlans(before: SiteState, after: SiteState, name: str) -> set[str]:
     return restarted
 
 
-def _port_vlans(state: SiteState, host: Host, interface: str) -> Iterator[tuple[PortKey, int]]:
+def port_vlans(state: SiteState, host: Host, interface: str) -> Iterator[tuple[PortKey, int]]:
     """Yield the switch ports and VLANs that carry the frames which pass through an interface."""
     for path in chain.from_iterable(host.exits.values()):
         if interface not in path.layers:

@@ -1,0 +1,27 @@
+"""Parser for ``show system mtu`` on the Catalyst switches that omit the MTU from their configuration."""
+
+from __future__ import annotations
+
+import re
+
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.switch_state import SystemMtu
+from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
+
+_SIZE = r"^(?P<kind>System|System Jumbo|System Alternate|Routing) MTU size is (?P<size>\d{3,5}) bytes"
+_PENDING = re.compile(r"On next reload, .* MTU (?:size )?will be ")
+
+
+def _system_mtu(sheet: ParseContext) -> None:
+    """Record the size for gigabit ports. Without a jumbo size, the system's size applies to them."""
+    sizes = {}
+    for line in sheet.block.lines:
+        if match := re.match(_SIZE, line.text):
+            sizes[match["kind"]] = sheet.at(line), int(match["size"])
+        elif _PENDING.match(line.text):
+            sheet.at(line)
+    if found := sizes.get("System Jumbo") or sizes.get("System"):
+        at, size = found
+        sheet.add(at, SystemMtu, size=size)
+
+
+FORMATS = (define_format("show system mtu", r"^System (?:Jumbo )?MTU size is \d", _system_mtu),)
