@@ -85,6 +85,8 @@ def test_a_line_without_a_date_has_no_time(prefix):
         ("mlx5_core 0000:41:00.0 ens1f0: TX timeout detected", EventKind.ADAPTER_HANG, "ens1f0"),
         ("igb 0000:01:00.0 eno2: igb: eno2 NIC Link is Down", EventKind.CARRIER_LOST, "eno2"),
         ("e1000e: eth0 NIC Link is Down", EventKind.CARRIER_LOST, "eth0"),
+        ("atlantic 0000:0c:00.0 eno2: atlantic: link change old 1000 new 0", EventKind.CARRIER_LOST, "eno2"),
+        ("atlantic 0000:0c:00.0 eno2: atlantic: link change old 0 new 1000", EventKind.CARRIER_UP, "eno2"),
         ("tg3 0000:02:00.0 eno3: Link is down", EventKind.CARRIER_LOST, "eno3"),
         ("bond0: (slave eno2): making interface the new active one", EventKind.BOND_FAILOVER, "bond0"),
         (

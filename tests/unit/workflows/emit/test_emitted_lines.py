@@ -72,6 +72,7 @@ def test_every_method_has_known_source_and_every_source_is_cited():
     for name in data.names():
         platform = data.platform(name)
         cited = {way.source for kind in platform.changes for way in platform.ways(kind)}
+        cited |= {row.source for row in (*platform.effects, *platform.checks.values())}
         assert cited == set(platform.sources), name
 
 

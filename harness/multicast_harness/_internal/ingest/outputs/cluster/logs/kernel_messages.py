@@ -64,6 +64,8 @@ _HANG = (
 )
 _LINK = r"(?i:(?:NIC )?(?:Copper |SerDes )?Link (?:is )?{0}\b|carrier {1}$)"
 _DOWN, _UP = _LINK.format("Down", "off"), _LINK.format("Up", "on")
+_SPEED_CHANGE = rf"{_ADAPTER} {_NAME}: atlantic: link change old "
+"""The atlantic driver reports its carrier only as a change of speed, in which 0 means no link."""
 
 _SETTING = (
     r"(?:(?:entered|left) \w+ mode|renamed from|Flow control is|EEE is|FEC autoneg|(?i:changing MTU)"
@@ -84,8 +86,8 @@ _ADAPTERS = (
     *rule(K.ADAPTER_HANG, rf"{_DEVICE}{_HANG}", rf"{_FUNCTION}.*(?<!GRC )(?:timeout|panic|is stuck)"),
     # Intel's drivers also reset an adapter to discard its queue after a loss of carrier.
     *rule(K.ADAPTER_RESET, rf"{_DEVICE}(?:Reset adapter|initiating reset to clear Tx work)"),
-    *rule(K.CARRIER_LOST, rf"{_DEVICE}{_DOWN}", rf"{_FUNCTION}{_DOWN}"),
-    *rule(K.CARRIER_UP, rf"{_DEVICE}{_UP}", rf"{_FUNCTION}{_UP}"),
+    *rule(K.CARRIER_LOST, rf"{_DEVICE}{_DOWN}", rf"{_FUNCTION}{_DOWN}", rf"{_SPEED_CHANGE}[1-9]\d* new 0\b"),
+    *rule(K.CARRIER_UP, rf"{_DEVICE}{_UP}", rf"{_FUNCTION}{_UP}", rf"{_SPEED_CHANGE}0 new [1-9]"),
     *rule(
         K.NETWORK_ERROR,
         rf"{_NETWORK_SOURCE}.*(?i:overheated|high temperature|temperature .*(?:exceeds|above|reached))",

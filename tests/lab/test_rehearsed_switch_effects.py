@@ -1,0 +1,65 @@
+"""A lab performs the interruptions that switch commands cause."""
+
+import shutil
+
+import pytest
+from multicast_harness import rehearse
+
+from tests.unit.workflows.rehearsal import switch_effect_sites as sites
+from tests.unit.workflows.rehearsal.generated_sites import Site
+from tests.unit.workflows.rehearsal.switch_effect_sites import BOND, SINGLE, catalyst, nexus, routeros
+
+pytestmark = [
+    pytest.mark.lab,
+    pytest.mark.slow,
+    pytest.mark.usefixtures("kernel"),
+    pytest.mark.skipif(
+        not shutil.which("corosync", path="/usr/sbin"),
+        reason="corosync is not installed; fix: sudo .ci/install corosync",
+    ),
+]
+
+
+def rehearse_switch(folder, old, new, host=SINGLE):
+    versions = [sites.write_site(folder / name, text, host) for name, text in (("old", old), ("new", new))]
+    return rehearse(*versions, step=["apply ash"], fencing="none").runbook
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [(catalyst(port="", mode="pvst"), catalyst(port="")), (catalyst(), catalyst("system mtu jumbo 9000"))],
+    ids=["spanning tree", "reload"],
+)
+def test_nodes_lose_quorum_during_a_long_interruption(tmp_path, old, new):
+    runbook = rehearse_switch(tmp_path, old, new)
+
+    assert runbook.trial.is_rehearsed
+    assert set(runbook.steps[0].result.inquorate) == {"n1", "n2", "n3"}
+
+
+def test_messages_stall_while_a_routeros_bridge_stops(tmp_path):
+    runbook = rehearse_switch(tmp_path, routeros("igmp-snooping=yes "), routeros())
+
+    assert runbook.trial.is_rehearsed
+    assert "link0" in runbook.steps[0].result.during
+    assert runbook.steps[0].result.stalls
+
+
+def test_lag_keeps_forwarding_while_its_members_restart_in_turn(tmp_path):
+    runbook = rehearse_switch(tmp_path, nexus(), nexus(member=" lacp rate fast\n"), BOND)
+
+    assert runbook.trial.is_rehearsed
+    assert runbook.trial.is_safe
+
+
+def test_link_between_switches_restarts_when_its_speed_changes(tmp_path):
+    old, new = (Site().write(tmp_path / name) for name in ("old", "new"))
+    text = (new / "ash.cfg").read_text(encoding="utf-8")
+    (new / "ash.cfg").write_text(
+        text.replace(" channel-group", " speed 1000\n channel-group"), encoding="utf-8"
+    )
+
+    runbook = rehearse(old, new, step=["apply ash"], fencing="none").runbook
+
+    assert runbook.trial.is_rehearsed
+    assert runbook.steps[0].result.stalls
