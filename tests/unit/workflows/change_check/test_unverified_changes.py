@@ -200,7 +200,6 @@ def test_a_change_outside_the_model_is_unverified_at_its_line(check, addition):
         LEFT + f"{SPARE} shutdown\n",
         LEFT + f"{SPARE} description camera\n switchport access vlan 10\n switchport port-security\n",
         LEFT + f"vlan 77\n name new\n{UPLINK} switchport trunk allowed vlan add 77\n",
-        LEFT + "system mtu 9198\n",
         LEFT + "interface Vlan40\n standby 1 ip 10.40.0.1\n ip helper-address 10.1.0.1\n",
         LEFT + "ip route 0.0.0.0 0.0.0.0 10.40.0.1\n",
         LEFT.replace("description n1", "description rack 4").replace("printer-left", "plotter"),
@@ -423,8 +422,15 @@ def test_a_report_does_not_replace_an_input(check):
         check({}, options=["--markdown", "new/left.cfg"])
 
 
+def test_system_mtu_that_restarts_the_switch_of_a_node_is_unverified(check):
+    code, report = check({"left.cfg": LEFT + "system mtu 9198\n"})
+
+    assert (code, places(report)) == (ExitCode.UNVERIFIED, [("new/left.cfg", 0)])
+    assert "interruption-length" in {entry.get("code") for entry in report["assumptions"]}
+
+
 def test_accepted_lines_pass_and_stay_visible(check):
-    new = {"left.cfg": f"{LEFT}{NODE} speed 1000\n duplex full\n"}
+    new = {"left.cfg": f"{LEFT}{NODE} carrier-delay 10\n dampening\n"}
     last = len(new["left.cfg"].splitlines())
     code, report = check(new, options=["--accept", f"new/left.cfg:{last}"])
     assert (code, places(report)) == (ExitCode.UNVERIFIED, [("new/left.cfg", last - 1)])
@@ -470,8 +476,8 @@ def test_a_vlan_that_does_not_exist_is_a_usage_error(check):
 
 
 def test_a_bare_file_name_accepts_removed_lines_too(check):
-    old = {"left.cfg": f"{LEFT}{NODE} speed 100\n"}
-    code, report = check({"left.cfg": f"{LEFT}{NODE} speed 1000\n"}, old, ["--accept", "left.cfg"])
+    old = {"left.cfg": f"{LEFT}{NODE} carrier-delay 5\n"}
+    code, report = check({"left.cfg": f"{LEFT}{NODE} carrier-delay 10\n"}, old, ["--accept", "left.cfg"])
     assert (code, [item["change"] for item in report["accepted"]]) == (ExitCode.PASSED, ["removed", "added"])
 
 

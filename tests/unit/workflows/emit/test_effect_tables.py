@@ -55,7 +55,7 @@ def test_each_setting_that_the_cisco_writer_knows_has_a_row(platform):
     patterns = [cisco_blocks._RESET_WITHOUT_VALUE, cisco_syntax.LAG_SETTING]
     patterns += [cisco_syntax.MODE_COMMANDS[mode] for mode in ("interface", "vlan", "vlan configuration")]
     texts = {text for pattern in patterns for text in alternatives(re._parser.parse(pattern.pattern))}
-    texts = {text.replace(" snooping ", "ip igmp snooping ") if text[0] == " " else text for text in texts}
+    texts = {f"ip igmp{text}" if text.startswith(" snooping") else text for text in texts}
     table = table_for(platform)
 
     assert len(texts) > 100
@@ -127,7 +127,9 @@ def test_template_of_a_fix_states_the_interruption_of_its_row(name):
     ],
 )
 def test_querier_starts_before_snooping_and_stops_after_it(platform, old, new):
-    change = write_change(*(read(f"vlan 20\n{text}\n", "ash", platform) for text in (old, new)))
+    change = write_change(
+        *(read(f"vlan 20\n name ring\n!\n{text}\n", "ash", platform) for text in (old, new))
+    )
 
     commands, undo = (
         ["querier" in line for line in script.lines if "snooping" in line]

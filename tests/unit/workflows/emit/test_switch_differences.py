@@ -14,7 +14,7 @@ from multicast_harness._internal.workflows.emit.differences import (
 IOS, NXOS, EOS = "cisco-ios", "cisco-nxos", "arista-eos"
 PORT = "interface GigabitEthernet1/0/1"
 ALLOWED = "switchport trunk allowed vlan"
-FRAME = {"configure terminal", "exit", "end", "configure private", "commit and-quit"}
+FRAME = {"configure terminal", "exit", "end", "configure exclusive", "commit and-quit"}
 BRIDGE = (
     "/interface bridge add name=br vlan-filtering=yes; /interface bridge port add bridge=br interface=ether1"
 )
@@ -186,7 +186,7 @@ def test_default_that_an_export_does_not_show_is_restored_by_hand():
 def test_junos_commits_once_after_a_manual_edit():
     found = change("junos-els", "set vlans a vlan-id 7", "set vlans a vlan-id 8; set snmp community Canary42")
 
-    assert found.commands.lines == ("configure private", "set vlans a vlan-id 8")
+    assert found.commands.lines == ("configure exclusive", "set vlans a vlan-id 8")
     assert found.commands.closing == ("commit and-quit",)
 
 

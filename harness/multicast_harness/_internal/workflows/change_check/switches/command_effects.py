@@ -22,7 +22,8 @@ def effect_findings(switch: SwitchChange, reported: Collection[tuple[str, int]])
 
     ``reported`` holds the file and the number of each line that is already unverified for another reason.
     """
-    table = EffectTable.of(switch.pair.old)
+    # The commands change a mode such as that of VTP before the settings that depend on it.
+    table = EffectTable.of(switch.pair.new)
     idle = idle_subjects(switch)
     interruptions: dict[Effect, SettingChange] = {}
     for change in filter(is_setting, switch.pair.changes):

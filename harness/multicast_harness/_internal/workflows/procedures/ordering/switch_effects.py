@@ -86,7 +86,7 @@ def applied_effects(old: Switch, new: Switch) -> tuple[AppliedEffect, ...]:
 def _ports(row: Effect, old: Switch, new: Switch, subjects: frozenset[str], bridge: str) -> set[str]:
     """Return the physical ports that one statement concerns."""
     if row.interrupts in {None, Scope.LINK}:
-        ports = set()
+        ports: set[str] = set()
         for name in subjects & new.ports.keys():
             ports.update(new.port(name).members or (name,))
         return ports

@@ -43,7 +43,8 @@ effects:
       - (?:speed|duplex|speed-duplex|mdix)(?! auto$)|(?:auto-)?negotiat(?:e|ion)|mdi|mdix-mode|media-type|medium
       - fec|fec-mode|error-correction|phy|combo|(?:interface )?breakout|advertise|full-duplex|sfp-\S+|port-type
       - flow-?control|[rt]x-flow-control|eee|energy-efficient-ethernet|green-mode|mac security|macsec|mka
-      - interfaces .*(?:speed|link-mode|link-speed|auto-negotiation|flow-control|fec)
+      - interfaces (?:interface-range )?\S+ (?:\S+-options )?(?:speed|link-mode|link-speed|fec)
+      - interfaces (?:interface-range )?\S+ \S+-options (?:no-)?(?:auto-negotiation|flow-control)
     interrupts: link
     checks: [link, lag]
     source: remembered
@@ -85,12 +86,21 @@ effects:
     matches:
       - (?:ip |ipv6 |mac )?(?:port )?(?:access-(?:list|group)|traffic-filter)|(?:(?:seq |rule )?\d+ )?(?:permit|deny)
       - acl|rule|apply|packet-filter|firewall|filter|storm-\S+|\S+-suppression|protected\S*|port-isolate|range
-      - forwarding-options|ethernet-switching-options|rate-limit|service-acl
+      - forwarding-options|ethernet-switching-options|rate-limit|service-acl|authentication
+      - learn|broadcast-flood
     source: remembered
+  - setting: a rule of a RouterOS bridge or switch chip
+    matches: ['[\w-]+']
+    within: /interface (?:bridge (?:filter|nat)|ethernet switch rule)
+    source: remembered
+  - setting: the profile of a port
+    # The parser applies the statements of a profile to its ports, where they have their own rows.
+    matches: [inherit, source template]
+    source: rules
   - setting: an address or a route
     matches:
       - ip|ipv6|address|network|gateway|vrf|routing-(?:options|instances)|management|active-gateway
-      - interfaces .*(?:unit \S+|member\S*)
+      - interfaces .*(?:unit \S+|member\S*)|preempt|mcast-group|ingress-replication
     source: remembered
   - setting: a link setting that needs no new negotiation
     matches:
