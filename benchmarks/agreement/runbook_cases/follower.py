@@ -93,6 +93,8 @@ class Follower:
 
     def _enter(self, title: str, blocks: list[Block]) -> None:
         for block in blocks:
+            if _shows_switch_state(block):
+                continue
             if block["kind"] == "manual":
                 raise CommandFailedError(f"{title}: the block is not a command: {' '.join(block['lines'])}")
             for device in block["devices"]:
@@ -106,7 +108,7 @@ class Follower:
 
     def _failed_checks(self, step: Step) -> Iterator[str]:
         for block in step["check_commands"]:
-            if block["kind"] == "manual":
+            if block["kind"] == "manual" or _shows_switch_state(block):
                 continue
             for device in block["devices"]:
                 result = self._site.paste(device, "\n".join(block["lines"]))
@@ -120,6 +122,12 @@ class Follower:
         for kind, incidents in (("fenced", self._site.incidents), ("unknown usage", programs.unknown_usages)):
             while incidents:
                 self.report(kind, f"{title}: {incidents.pop(0)}")
+
+
+def _shows_switch_state(block: Step) -> bool:
+    """Return whether a block prints operational state, which the stand-ins for the switches do not have."""
+    pattern = r"show (?!running-config|configuration|ip access-lists)|/interface .*(?: once|mdb print)$"
+    return block["kind"] == "switch" and re.match(pattern, block["lines"][0]) is not None
 
 
 def _as_read(lines: list[str]) -> list[str]:

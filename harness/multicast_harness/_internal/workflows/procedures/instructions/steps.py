@@ -23,7 +23,10 @@ from multicast_harness._internal.workflows.procedures.instructions.model import 
     Outline,
 )
 from multicast_harness._internal.workflows.procedures.instructions.networks import network_instructions
-from multicast_harness._internal.workflows.procedures.instructions.switches import switch_instructions
+from multicast_harness._internal.workflows.procedures.instructions.switches import (
+    confirmations,
+    switch_instructions,
+)
 from multicast_harness._internal.workflows.procedures.ordering.assessments import assessment_of
 from multicast_harness._internal.workflows.procedures.ordering.steps import (
     Operation,
@@ -57,7 +60,7 @@ def step_instructions(transition: StepTransition, working: frozenset[str] = froz
 
     commands = _merged(instructions.commands)
     undo = _merged([*instructions.undo, *_recovery_wait(transition)])
-    checks = _merged([*instructions.checks, *health_checks(transition, working)])
+    checks = _merged([*instructions.checks, *health_checks(transition, working), *confirmations(transition)])
 
     before, after = transition.before, transition.after
     partial_states = list(_partial_states(transition))
