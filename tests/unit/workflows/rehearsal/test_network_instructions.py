@@ -3,6 +3,7 @@
 import pytest
 from multicast_harness._internal.ingest.configs.read import read
 from multicast_harness._internal.workflows.change_check.hosts.routes import DEFAULT, route_terms
+from multicast_harness._internal.workflows.procedures.instructions.kernel_checks import with_functions
 from multicast_harness._internal.workflows.procedures.ordering.differences import network_differs
 from multicast_harness._internal.workflows.procedures.ordering.steps import StepAction
 from multicast_harness._internal.workflows.procedures.ordering.transients import list_phases
@@ -123,8 +124,7 @@ def test_each_check_passes_only_while_the_kernel_has_the_new_settings(tmp_path):
     found = network_step(tmp_path, {INTERFACES: old}, {INTERFACES: new})
     node, boot = booted(tmp_path, old)
     checks = lines_of(found.checks)
-    functions = [line for line in checks if "() {" in line]
-    tests = [node.script([*functions, line]) for line in checks if line.startswith(("shows ", "lacks "))]
+    tests = [node.script(with_functions([line])) for line in checks if line.startswith(("shows ", "lacks "))]
     all_fail = "".join(map(failing, tests))
     commands, undo = node.script(lines_of(found.commands)), node.script(lines_of(found.undo))
 

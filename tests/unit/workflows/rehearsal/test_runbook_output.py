@@ -10,6 +10,7 @@ from multicast_harness._internal.cli import execute
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 from multicast_harness._internal.workflows.procedures.instructions.model import Instructions
+from multicast_harness._internal.workflows.procedures.instructions.shell import MISSING_FUNCTIONS
 from multicast_harness._internal.workflows.rehearsal import runbook
 from multicast_harness._internal.workflows.rehearsal.page import format_page
 from multicast_harness._internal.workflows.rehearsal.runbook_text import COMMANDS_NOT_RUN
@@ -38,7 +39,7 @@ def test_report_opens_with_the_verdict_and_lists_the_steps_before_any_command(of
     lines = list(offered.lines())
 
     assert lines[0] == lines[-1] == offered.verdict
-    first_command = lines.index(offered.procedure.steps[0].commands[0].lines[0])
+    first_command = lines.index(offered.procedure.preamble.lines[0])
     for step in offered.procedure.steps:
         assert f"  {step.number}. {step.text}" in lines[:first_command]
 
@@ -61,9 +62,33 @@ def test_only_the_safe_procedure_has_commands(offered):
 def test_commands_are_neither_wrapped_nor_indented_on_a_narrow_terminal(offered):
     text = "\n".join(offered.lines(width=30))
 
+    preamble = offered.procedure.preamble
+    assert text.count("\n".join(("", *preamble.lines, ""))) == 1
     for step in offered.procedure.steps:
         for block in (*step.commands, *step.instructions.checks, *step.undo):
-            assert "\n".join(("", *block.lines, "")) in text
+            assert "\n".join(("", *preamble.shorten(block), "")) in text
+
+
+def test_text_and_page_define_each_function_once(offered):
+    for output in ("\n".join(offered.lines()), format_page(offered)):
+        assert output.count("guard_file() {") == output.count("await() {") == 1
+        assert output.count("sha256sum") == 1
+
+
+def test_json_and_scripts_need_no_preamble(offered, tmp_path):
+    offered.write_steps(tmp_path / "steps")
+    scripts = [script.read_text() for script in (tmp_path / "steps").rglob("*.sh")]
+    for step in offered.as_data()["procedure"]["steps"]:
+        for block in (*step["commands"], *step["check_commands"], *step["undo"]):
+            assert "body" not in block
+            scripts.append("\n".join(block["lines"]))
+
+    assert not any(MISSING_FUNCTIONS in script for script in scripts)
+    for function in offered.procedure.preamble.functions:
+        name = function.source.partition("(")[0]
+        callers = [script for script in scripts if f"\n{name} " in script or f"# {name}" in script]
+        assert callers
+        assert all(script.count(function.source) == 1 for script in callers)
 
 
 def test_folder_has_valid_scripts_and_the_files_of_each_step(offered, tmp_path):

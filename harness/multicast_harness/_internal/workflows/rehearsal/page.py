@@ -34,6 +34,7 @@ def format_page(rehearsal: Rehearsal) -> str:
         "rehearsal.html",
         title=f"Rollout rehearsal: {rehearsal.status}",
         styles=("change.css", "rehearsal.css"),
+        scripts=("rehearsal.js",),
         rehearsal=rehearsal,
         timeline=RunbookTimeline,
         text=runbook_text,

@@ -10,6 +10,7 @@ from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.procedures.instructions.model import CommandBlock, Instructions
+from multicast_harness._internal.workflows.procedures.instructions.shell import Preamble
 from multicast_harness._internal.workflows.procedures.instructions.steps import step_instructions
 from multicast_harness._internal.workflows.procedures.instructions.switches import save_commands
 from multicast_harness._internal.workflows.procedures.ordering.steps import StepTransition
@@ -151,10 +152,10 @@ class RunbookStep:
             "at_s": result.slot.at_s,
             "wait_s": self.wait_s,
             "deadline_s": result.deadline_s,
-            "commands": [asdict(group) for group in self.commands],
+            "commands": [_block_data(block) for block in self.commands],
             "checks": self.checks,
-            "check_commands": [asdict(block) for block in self.instructions.checks],
-            "undo": [asdict(group) for group in self.undo],
+            "check_commands": [_block_data(block) for block in self.instructions.checks],
+            "undo": [_block_data(block) for block in self.undo],
             "rollback": self._rollback_data(),
             "harm": result.harm,
             "remarks": list(result.remarks),
@@ -243,6 +244,31 @@ class Runbook:
         """The commands that save the configurations of the changed switches after the last step."""
         return save_commands(self.trial.procedure.transitions) if self.has_commands else ()
 
+    @cached_property
+    def _shown_blocks(self) -> list[CommandBlock]:
+        """The blocks of all steps and of their ways back."""
+        blocks: list[CommandBlock] = []
+        for step in self.steps:
+            for shown_step in (step, *step.rollback_steps):
+                blocks += (*shown_step.commands, *shown_step.instructions.checks)
+            if step.rollback is None:
+                blocks += step.undo
+        return blocks
+
+    @cached_property
+    def preamble(self) -> Preamble:
+        """The shell functions that the text and the page define once."""
+        return Preamble.of(self._shown_blocks)
+
+    @property
+    def preamble_block(self) -> CommandBlock | None:
+        """The preamble as a block for the hosts that need it, or None if there are no functions."""
+        hosts: set[str] = set()
+        for block in self._shown_blocks:
+            if block.functions:
+                hosts.update(block.devices)
+        return CommandBlock(devices=tuple(sorted(hosts)), lines=self.preamble.lines) if hosts else None
+
     @property
     def obstacles(self) -> list[str]:
         """The reasons why the commands do not perform the whole procedure."""
@@ -278,8 +304,15 @@ class Runbook:
             "unmet_needs": [need.name for need in self.trial.unmet],
             "cluster_stopped_s": self.stopped_s,
             "steps": [step.as_data() for step in self.all_steps],
-            "save": [asdict(block) for block in self.save],
+            "save": [_block_data(block) for block in self.save],
         }
+
+
+def _block_data(block: CommandBlock) -> dict[str, object]:
+    """Return a block as a JSON object, which has only the self-contained form of the commands."""
+    data = asdict(block)
+    del data["functions"], data["body"]
+    return data
 
 
 def _describe_obstacles(step: RunbookStep, label: str) -> list[str]:

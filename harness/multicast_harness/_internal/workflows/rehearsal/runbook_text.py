@@ -11,9 +11,15 @@ from collections.abc import Iterator, Sequence
 from multicast_harness._internal.terminal import wrap_lines
 from multicast_harness._internal.text import count, join_names
 from multicast_harness._internal.workflows.procedures.instructions.model import CommandBlock, CommandKind
+from multicast_harness._internal.workflows.procedures.instructions.shell import Preamble
 from multicast_harness._internal.workflows.rehearsal.runbook import Runbook, RunbookStep
 
 COMMANDS_NOT_RUN = "These commands were not run on any device, so review them before you enter them."
+PREAMBLE_TITLE = "Shell functions"
+PREAMBLE_NOTE = (
+    "Paste this into a root shell on each host, and again in every new session. It changes no file."
+)
+_NO_PREAMBLE = Preamble()
 
 
 def overview_lines(runbook: Runbook) -> Iterator[str]:
@@ -62,25 +68,33 @@ def procedure_lines(runbook: Runbook, width: int | None) -> Iterator[str]:
     steps = runbook.steps
     if steps:
         yield from wrap_lines(("", COMMANDS_NOT_RUN), width)
+    if block := runbook.preamble_block:
+        yield ""
+        yield f"== {PREAMBLE_TITLE} for {join_names(block.devices)} =="
+        yield from wrap_lines([PREAMBLE_NOTE], width)
+        yield ""
+        yield from block.lines
     for step in steps:
         yield ""
-        yield from step_lines(step, f"Step {step.number} of {len(steps)}", width)
+        yield from step_lines(step, f"Step {step.number} of {len(steps)}", width, runbook.preamble)
     if runbook.save:
         yield ""
         yield "== Save the switch configurations =="
         yield "Do this only when all checks have passed."
-        yield from _block_lines(runbook.save, "On", width)
+        yield from _block_lines(runbook.save, "On", width, runbook.preamble)
     if steps:
         yield ""
         yield from _way_back_lines(runbook, width)
 
 
-def step_lines(step: RunbookStep, label: str, width: int | None = None) -> Iterator[str]:
-    """Yield the effects, the commands and the checks of one step."""
+def step_lines(
+    step: RunbookStep, label: str, width: int | None = None, preamble: Preamble = _NO_PREAMBLE
+) -> Iterator[str]:
+    """Yield the effects, the commands and the checks of one step, without the functions in ``preamble``."""
     yield f"== {label}: {step.text} =="
     yield from wrap_lines(_effect_lines(step), width)
-    yield from _block_lines(step.commands, "On", width)
-    yield from _block_lines(step.instructions.checks, f"After {step.wait_s} s, check on", width)
+    yield from _block_lines(step.commands, "On", width, preamble)
+    yield from _block_lines(step.instructions.checks, f"After {step.wait_s} s, check on", width, preamble)
 
 
 def _way_back_lines(runbook: Runbook, width: int | None) -> Iterator[str]:
@@ -96,7 +110,7 @@ def _way_back_lines(runbook: Runbook, width: int | None) -> Iterator[str]:
 
     yield from wrap_lines([describe_way_back(runbook)], width)
     for step in reversed(runbook.steps):
-        yield from _block_lines(step.undo, f"Undo step {step.number} on", width)
+        yield from _block_lines(step.undo, f"Undo step {step.number} on", width, runbook.preamble)
 
 
 def describe_way_back(runbook: Runbook) -> str:
@@ -107,7 +121,9 @@ def describe_way_back(runbook: Runbook) -> str:
     return f"{text} This order was not rehearsed; --rollback rehearses the way back."
 
 
-def _block_lines(blocks: Sequence[CommandBlock], lead: str, width: int | None) -> Iterator[str]:
+def _block_lines(
+    blocks: Sequence[CommandBlock], lead: str, width: int | None, preamble: Preamble
+) -> Iterator[str]:
     for block in blocks:
         yield ""
         yield f"-- {lead} {join_names(block.devices)}{block_label(block)} --"
@@ -115,8 +131,9 @@ def _block_lines(blocks: Sequence[CommandBlock], lead: str, width: int | None) -
         if block.kind is CommandKind.MANUAL:
             yield from block.lines
             continue
-        yield ""
-        yield from block.lines
+        if block.notes:
+            yield ""
+        yield from preamble.shorten(block)
         if block.expected or block.unexpected:
             yield ""
             yield from expectation_lines(block)

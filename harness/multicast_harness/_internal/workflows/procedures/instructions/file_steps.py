@@ -24,8 +24,6 @@ from multicast_harness._internal.workflows.procedures.instructions.model import 
     Outline,
 )
 
-_SURVIVE_HANGUP = "trap '' HUP  # continue if the SSH session is lost"
-
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Loading:
@@ -94,7 +92,7 @@ def file_instructions(
 
 def _block(loading: Loading, installation: Sequence[str]) -> tuple[str, ...]:
     """Return the lines that test a host, run the commands in ``installation``, and load the files."""
-    lines = [_SURVIVE_HANGUP]
+    lines = []
     if loading.probe:
         # The probe either looks up the program or its unit, or runs the program itself.
         without_lookup = re.sub(r"^(?:command -v|systemctl is-active) ", "", loading.probe)
@@ -103,5 +101,5 @@ def _block(loading: Loading, installation: Sequence[str]) -> tuple[str, ...]:
         lines.append(f"{loading.probe} >/dev/null || {failure}")
     lines += (*loading.guards, *installation)
     if loading.after:
-        lines += ("# Activate.", *loading.after, *loading.records)
+        lines += (*loading.after, *loading.records)
     return tuple(lines)

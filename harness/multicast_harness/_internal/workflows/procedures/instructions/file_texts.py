@@ -1,7 +1,7 @@
-"""The settings in a host's file, and the awk programs that compare and edit them on the host.
+"""The settings in a host's file, and the awk rules that edit them on the host.
 
 The user's copy of a file may differ from the host's in blanks and comments, and may lack its secrets. The
-programs therefore count only the lines that contain a setting, and leave all other lines alone.
+commands therefore count only the lines that contain a setting, and leave all other lines alone.
 """
 
 from __future__ import annotations
@@ -24,13 +24,12 @@ from multicast_harness._internal.secrets import (
     redact_settings,
 )
 
-_NO_SETTING = "^[^!-~]*([#;]|$)"
+NO_SETTING = "^[^!-~]*([#;]|$)"
 """Matches a blank line or a comment, in Python and in awk."""
-_CEPH_SETTING = r"^[ \t]*(\[|(public|cluster)[ _-](network|addr)|mon[ _-](host|addr)|ms[ _-])"
+CEPH_SETTING = r"^[ \t]*(\[|(public|cluster)[ _-](network|addr)|mon[ _-](host|addr)|ms[ _-])"
 """Matches the lines that the collector keeps of a ceph.conf, in Python and in awk."""
-_BEFORE_COMMENT = r'^[^"#]*[ \t]#'
+BEFORE_COMMENT = r'^[^"#]*[ \t]#'
 """Matches a setting up to the start of its comment, in Python and in awk."""
-_JOIN_CONTINUED = r'{ while (/\\$/ && (getline rest) > 0) $0 = $0 "\n" rest }'
 _STATEMENT = re.compile(r"((?:.*\\\n)*.*)\n")
 _FREE_TEXT = re.compile(
     r'(?:--comment|--log-prefix|\bcomment|\bprefix) +("[^"\n]*"|[\w.:-]+)'
@@ -39,6 +38,7 @@ _FREE_TEXT = re.compile(
 _RULE_FILE = re.compile(r"ip6?tables|nftables|\.nft$")
 _DIGEST_LENGTH = 16
 _CONTEXT_LINES = 2
+_MAX_RULE_LENGTH = 100
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -68,15 +68,15 @@ class FileSyntax:
     def is_setting(self, line: str) -> bool:
         """Return whether a line counts in comparisons and edits."""
         if self.is_ceph_excerpt:
-            return re.match(_CEPH_SETTING, line) is not None
-        return re.match(_NO_SETTING, line) is None
+            return re.match(CEPH_SETTING, line) is not None
+        return re.match(NO_SETTING, line) is None
 
-    def numbering(self) -> str:
-        """Return the awk rules that set ``line`` to the number of a setting, or to 0 on any other line."""
+    @property
+    def options(self) -> list[str]:
+        """The awk variables that make the shell function read_settings number the settings in this way."""
         if self.is_ceph_excerpt:
-            return f"{{ line = /{_CEPH_SETTING}/ ? ++n : 0 }}"
-        rule = f"{{ line = /{_NO_SETTING}/ ? 0 : ++n }}"
-        return f"{_JOIN_CONTINUED} {rule}" if self.joins_lines else rule
+            return ["ceph=1"]
+        return ["continued=1"] if self.joins_lines else []
 
     def normalise(self, line: str) -> str:
         """Return a setting without its comment and its meaningless blanks."""
@@ -123,21 +123,16 @@ class FileText:
                 checksum.update(f"{self.syntax.normalise(plain)}\n".encode())
         return checksum.hexdigest()[:_DIGEST_LENGTH]
 
-    def digest_program(self) -> list[str]:
-        """Return the lines of an awk program that prints the text which ``digest`` covers."""
-        skipped = ["line == 0"]
-        for number, line in enumerate(self.settings, 1):
-            if line.has_secret:
-                skipped.append(f"line == {number}")
-        skip_lines = f"{' || '.join(skipped)} {{ next }}"
-        drop_unprintable = r'{ gsub(/[^\t -~]/, "") }'
-        drop_comment = f'/{_BEFORE_COMMENT}/ {{ sub(/#.*/, "") }}'
-        # Assigning to a field makes awk join all fields with single spaces.
-        squeeze_blanks = r'sub(/[ \t]+$/, "")' if self.syntax.keeps_indentation else "$1 = $1"
-        return [
-            f"{self.syntax.numbering()} {skip_lines}",
-            f"{drop_unprintable} {drop_comment} {{ {squeeze_blanks}; print }}",
-        ]
+    @property
+    def digest_options(self) -> list[str]:
+        """The awk variables that make the shell function check_file compute ``digest``."""
+        options = self.syntax.options
+        if self.syntax.keeps_indentation:
+            options.append("yaml=1")
+        secrets = [str(number) for number, line in enumerate(self.settings, 1) if line.has_secret]
+        if secrets:
+            options.append(f"secrets=,{','.join(secrets)},")
+        return options
 
     def span(self, start: int, end: int) -> list[FileLine]:
         """Return the settings from ``start`` up to ``end``, with the blank lines and comments around them."""
@@ -260,22 +255,20 @@ def show_edits(old: FileText, edits: Sequence[SettingsEdit]) -> Iterator[str]:
         shown_until = edit.end
 
 
-def edit_program(old: FileText, edits: Sequence[SettingsEdit]) -> list[str]:
-    """Return the lines of an awk program that copies the host's file and makes some edits."""
-    # A rule that precedes the copying rule prints before its line, and any later rule prints after it.
-    rules_before: list[str] = []
-    rules_after: list[str] = []
+def edit_rules(old: FileText, edits: Sequence[SettingsEdit]) -> list[str]:
+    """Return the lines of the awk rules that make some edits. A later rule must copy the remaining lines."""
+    rules: list[str] = []
     for edit in edits:
         removes_settings = edit.end > edit.start
         if removes_settings and edit.added:
-            rules_before += _replacement(edit)
+            rules += _replacement(edit)
         elif removes_settings:
-            rules_before.append(_deletion(edit))
+            rules.append(_deletion(edit))
         elif _keeps_gap_in_front(edit):
-            rules_before += _insertion_after_gap(old, edit)
+            rules += _insertion_after_gap(old, edit)
         else:
-            rules_after += _insertion_before_gap(edit)
-    return [old.syntax.numbering(), *rules_before, "{ print }", *rules_after]
+            rules += _insertion_before_gap(edit)
+    return rules
 
 
 def _keeps_gap_in_front(insertion: SettingsEdit) -> bool:
@@ -304,20 +297,32 @@ def _insertion_before_gap(insertion: SettingsEdit) -> list[str]:
     new_lines = insertion.new_span
     if gap and _texts(new_lines[-len(gap) :]) == gap:
         new_lines = new_lines[: -len(gap)]  # The host's file already has the gap that follows the new lines.
-    previous_setting = f"line == {insertion.start}" if insertion.start else "BEGIN"
-    return print_rule(previous_setting, new_lines)
+    if not insertion.start:
+        return print_rule("BEGIN", new_lines)
+    return _rule(f"line == {insertion.start}", ["print", *_print_statements(new_lines), "next"])
 
 
-def print_rule(condition: str, lines: Sequence[FileLine], last_statement: str = "") -> list[str]:
+def print_rule(condition: str, lines: Sequence[FileLine]) -> list[str]:
     """Return the lines of an awk rule that prints some lines of a file."""
-    shown_texts = [line.shown for line in lines if line.shown is not None]
-    statements = [f"print {_awk_string(text)}" for text in shown_texts]
-    if last_statement:
-        statements.append(last_statement)
-    if len(statements) <= 2:
-        return [f"{condition} {{ {'; '.join(statements)} }}"]
-    body = [f"  {statement}" for statement in statements]
-    return [f"{condition} {{", *body, "}"]
+    return _rule(condition, _print_statements(lines))
+
+
+def _print_statements(lines: Sequence[FileLine]) -> list[str]:
+    return [f"print {_awk_string(line.shown)}" for line in lines if line.shown is not None]
+
+
+def _rule(condition: str, statements: Sequence[str]) -> list[str]:
+    """Return the lines of an awk rule, with as many statements on each line as fit."""
+    lines = [f"{condition} {{"]
+    separator = " "
+    for statement in statements:
+        if len(lines[-1]) + len(statement) > _MAX_RULE_LENGTH:
+            lines.append(f"  {statement}")
+        else:
+            lines[-1] += separator + statement
+        separator = "; "
+    lines[-1] += " }"
+    return lines
 
 
 def _replacement(edit: SettingsEdit) -> list[str]:
@@ -325,7 +330,7 @@ def _replacement(edit: SettingsEdit) -> list[str]:
     first, last = edit.start + 1, edit.end  # awk numbers the settings from 1.
     positions = _setting_positions(edit.new_span)
     without_outer_gaps = edit.new_span[positions[0] : positions[-1] + 1]
-    rules = print_rule(f"line == {first}", without_outer_gaps, last_statement="next")
+    rules = _rule(f"line == {first}", [*_print_statements(without_outer_gaps), "next"])
     if last > first:
         rules.append(f"{_range('line', first + 1, last)} {{ next }}")
     return rules
@@ -407,7 +412,7 @@ def _classify(syntax: FileSyntax, text: str, filtered: str) -> FileLine:
 
 
 def _without_comment(line: str) -> str:
-    return line.partition("#")[0] if re.match(_BEFORE_COMMENT, line) else line
+    return line.partition("#")[0] if re.match(BEFORE_COMMENT, line) else line
 
 
 def _is_harmless(free_text: str) -> bool:

@@ -1,7 +1,8 @@
 """The shell commands that install a file on a host, and that restore the previous file.
 
 Each change has a backup folder on the host, which holds the files ``old`` and ``new``. The new file is built
-from the old one, so the host keeps its secrets and comments. The commands expect ``set -e``.
+from the old one, so the host keeps its secrets and comments. The commands expect ``set -e``, and begin
+with the definitions of the functions that they call.
 """
 
 from __future__ import annotations
@@ -10,33 +11,34 @@ import hashlib
 import posixpath
 import re
 import shlex
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from difflib import unified_diff
 from functools import cached_property
 
 from multicast_harness._internal.secrets import HIDDEN
+from multicast_harness._internal.workflows.procedures.instructions import file_functions as functions
 from multicast_harness._internal.workflows.procedures.instructions.file_texts import (
     FileLine,
     FileSyntax,
     FileText,
     SettingsEdit,
-    edit_program,
+    edit_rules,
     find_edits,
     print_rule,
     show_edits,
 )
-from multicast_harness._internal.workflows.procedures.instructions.model import ChangedLines, StepFile
+from multicast_harness._internal.workflows.procedures.instructions.model import (
+    ChangedLines,
+    ShellFunction,
+    StepFile,
+)
+from multicast_harness._internal.workflows.procedures.instructions.shell import define
 
-BACKUP_FOLDER = "/var/backups/mcast"
 UPLOAD_FOLDER = "/root"
 PRIVATE_MODE = 0o600
 _CLUSTER_FILE_SYSTEM = "/etc/pve/"
 _DELIMITER = "END_OF_FILE"
-_IS_INSTALLED = 'cmp -s "$file" $backup/new'
-_DRAFT = "draft=${file%/*}/.mcast-draft"
-"""Names a temporary file in the same folder. Daemons and wildcards skip a name that starts with a dot."""
-_DRAFT_OF_TARGET = 'target=$(readlink -f "$file"); draft=${target%/*}/.mcast-draft'
 _MAX_NOTED_LINES = 30
 
 
@@ -45,8 +47,7 @@ class FileChange:
     """The text of a file before and after a step. None stands for a file that does not exist.
 
     The texts may contain secrets, or ``<hidden>`` in their place. ``source`` names the user's own copy of the
-    new file. An existing file keeps its mode, unless ``mode`` is 600. In /etc/pve, the new file is written to
-    ``draft_path`` and then renamed.
+    new file. An existing file keeps its mode, unless ``mode`` is 600.
     """
 
     path: str
@@ -54,7 +55,6 @@ class FileChange:
     new: str | None
     mode: int = 0o644
     source: str = ""
-    draft_path: str = ""
 
     @property
     def old_version(self) -> FileText:
@@ -104,7 +104,7 @@ class FileChange:
         identifier = checksum.hexdigest()[:8]
         file_name = posixpath.basename(self.path)
         name = re.sub(r"[^A-Za-z0-9.-]", "_", file_name)[:100]
-        return f"{BACKUP_FOLDER}/{name}-{identifier}"
+        return f"{functions.BACKUP_FOLDER}/{name}-{identifier}"
 
     @property
     def upload(self) -> str:
@@ -117,18 +117,17 @@ def change_lines(changes: Sequence[FileChange], validation: Sequence[str] = ()) 
 
     The commands in ``validation`` run when the backup folders hold the new files, before any is installed.
     """
-    lines = [
-        "# Stop unless the settings have the expected checksum, or an earlier attempt installed the file."
-    ]
+    script = _Script()
     for change in changes:
-        lines += _guard_lines(change)
-    lines.append("# Make a backup, and build the new file. The line numbers skip blank lines and comments.")
+        _guard(script, change)
+        if change.upload:
+            _check_settings(script, change.new_version, change.upload)
     for change in changes:
-        lines += _staging_lines(change)
-    lines += (*validation, "# Install.")
+        _stage(script, change)
+    script.add(*validation)
     for change in changes:
-        lines += _commit_lines(change)
-    return _without_repeated_selection(lines)
+        _install(script, change)
+    return script.lines
 
 
 def undo_lines(changes: Sequence[FileChange], preparation: Sequence[str] = ()) -> list[str]:
@@ -136,40 +135,36 @@ def undo_lines(changes: Sequence[FileChange], preparation: Sequence[str] = ()) -
 
     The commands in ``preparation`` run when all files have been compared, before any is restored.
     """
-    lines = ["# Stop unless the file is the one that the step installed, or the previous one."]
+    script = _Script()
     for change in changes:
-        lines += _file_guard(change)
-    lines += (*preparation, "# Restore.")
+        _guard(script, change)
+    script.add(*preparation)
     for change in reversed(changes):
-        lines += _rollback_lines(change)
-    return _without_repeated_selection(lines)
-
-
-def _guard_lines(change: FileChange) -> list[str]:
-    """Return the commands that fail unless the host has the old file, or the result of an earlier attempt."""
-    lines = _file_guard(change)
-    if change.upload:
-        lines += _digest_test(change.new_version, change.upload)
-        lines.append(_failure(f"{change.upload} is missing, or is not the new version of $file"))
-    return lines
+        _restore(script, change)
+    return script.lines
 
 
 def install_lines(change: FileChange) -> list[str]:
     """Return the commands that back up the file, and then install or remove it without a comparison."""
-    return _without_repeated_selection([*_staging_lines(change), *_commit_lines(change)])
+    script = _Script()
+    _stage(script, change)
+    _install(script, change)
+    return script.lines
 
 
 def check_lines(change: FileChange) -> list[str]:
     """Return the commands that fail unless the host has the new file."""
-    selection = f"file={quote(change.path)}"
+    script = _Script()
+    path = quote(change.path)
     if change.new is None:
-        return [selection, 'test ! -e "$file" ||', _failure("$file still exists")]
-    lines = ["# The file must have the new settings.", selection]
-    if change.upload:  # A checksum would skip the new secret, so the whole file is compared.
-        lines.append(f'{_upload_reader(change)} | cmp -s - "$file" ||')
+        script.add(f"test ! -e {path} || {_failure(path, 'still exists')}")
+    elif change.upload:  # A checksum would skip the new secret, so the whole file is compared.
+        script.add(
+            f"{_upload_reader(change)} | cmp -s - {path} ||", f"  {_failure(path, 'is not the new file')}"
+        )
     else:
-        lines += _digest_test(change.new_version, '"$file"')
-    return [*lines, _failure("$file is not the new file")]
+        _check_settings(script, change.new_version, path)
+    return script.lines
 
 
 def file_notes(change: FileChange) -> list[str]:
@@ -193,6 +188,8 @@ def file_notes(change: FileChange) -> list[str]:
 def _first_differences(change: FileChange) -> Iterator[str]:
     """Yield the first lines of the diff, and then the number of lines that are omitted."""
     differences = list(show_edits(change.old_version, change.edits))
+    if differences[:1] == ["  ..."]:  # Only an omission between two edits needs a mark.
+        del differences[0]
     for line in differences[:_MAX_NOTED_LINES]:
         yield _printable(line.replace("\t", "    "))
     if len(differences) > _MAX_NOTED_LINES:
@@ -271,22 +268,45 @@ def _printable(text: str) -> str:
 # --- the parts of the commands ------------------------------------------------------------------------------
 
 
-def _selection(change: FileChange) -> str:
-    return f"file={quote(change.path)} backup={change.backup}"
+class _Script:
+    """Collects commands, and the functions that they call. Most functions act on the selected file."""
+
+    def __init__(self) -> None:
+        self._functions: list[ShellFunction] = []
+        self._commands: list[str] = []
+        self._selected: FileChange | None = None
+
+    @property
+    def lines(self) -> list[str]:
+        """The definitions of the functions, followed by the commands."""
+        return [*define(*self._functions), *self._commands]
+
+    def add(self, *lines: str) -> None:
+        """Append commands that call no function."""
+        self._commands += lines
+
+    def call(self, function: ShellFunction, *lines: str) -> None:
+        """Append a command that calls a function."""
+        self._functions.append(function)
+        self.add(*lines)
+
+    def call_selecting(self, change: FileChange, function: ShellFunction, line: str) -> None:
+        """Append a command whose function selects a file."""
+        self.call(function, line)
+        self._selected = change
+
+    def select(self, change: FileChange) -> None:
+        """Select a file, unless it is selected already."""
+        if change is not self._selected:
+            self.call_selecting(change, functions.SELECT_FILE, f"select_file {_file_arguments(change)}")
 
 
-def _without_repeated_selection(lines: Iterable[str]) -> list[str]:
-    """Drop each line that selects the file which is already selected."""
-    remaining_lines = []
-    current_selection = ""
-    for line in lines:
-        is_selection = line.startswith("file=") and f" backup={BACKUP_FOLDER}/" in line
-        if is_selection:
-            if line == current_selection:
-                continue
-            current_selection = line
-        remaining_lines.append(line)
-    return remaining_lines
+def _file_arguments(change: FileChange) -> str:
+    return f"{quote(change.path)} {posixpath.basename(change.backup)}"
+
+
+def _digest_arguments(version: FileText) -> str:
+    return " ".join([version.digest, *version.digest_options])
 
 
 def _upload_reader(change: FileChange) -> str:
@@ -294,63 +314,61 @@ def _upload_reader(change: FileChange) -> str:
     return rf"LC_ALL=C sed '1s/^\xef\xbb\xbf//; s/\r$//' {change.upload}"
 
 
-def _failure(message: str) -> str:
-    return f'  {{ echo "{message}" >&2; false; }}'
+def _failure(quoted_path: str, problem: str) -> str:
+    return f'{{ echo {quoted_path} "{problem}" >&2; false; }}'
 
 
-def _awk(program: Sequence[str], rest: str) -> list[str]:
-    """Return the lines of an awk command. ``rest`` follows the quoted program on its last line."""
-    lines = [f"LC_ALL=C awk '{program[0]}"]
-    lines += [f"  {line}" for line in program[1:]]
-    lines[-1] += f"' {rest}"
+def _with_rules(command: str, rules: Sequence[str], rest: Sequence[str]) -> list[str]:
+    """Return the lines of a command whose first argument is some awk rules. The words in ``rest`` follow."""
+    first, *others = rules or [""]
+    lines = [f"{command} '{first}"]
+    lines += [f"  {line}" for line in others]
+    lines[-1] += " ".join(["'", *rest])
     return lines
 
 
-def _digest_test(version: FileText, file: str) -> list[str]:
-    """Return a test of a file's settings, which ends with the operator that precedes the alternative."""
-    # The checksum covers the error messages, because a missing file would otherwise equal an empty one.
-    reader = f"{file} 2>&1 |"
-    return [*_awk(version.digest_program(), reader), f"  sha256sum | grep -q ^{version.digest} ||"]
+def _check_settings(script: _Script, version: FileText, quoted_path: str) -> None:
+    script.call(functions.CHECK_FILE, f"check_file {quoted_path} {_digest_arguments(version)}")
 
 
-def _file_guard(change: FileChange) -> list[str]:
-    """Return the commands that fail unless a file is in its old state, or in the state after the step."""
+def _guard(script: _Script, change: FileChange) -> None:
+    """Add the commands that fail unless a file is in its old state, or in the state after the step."""
+    arguments = _file_arguments(change)
+    digest = _digest_arguments(change.old_version)
     if change.old is None:
-        return [
-            _selection(change),
-            f'{_IS_INSTALLED} || test ! -e "$file" ||',
-            _failure("$file already exists"),
-        ]
-    is_done = 'test -d $backup -a ! -e "$file"' if change.new is None else _IS_INSTALLED
-    return [
-        _selection(change),
-        f"{is_done} ||",
-        *_digest_test(change.old_version, '"$file"'),
-        _failure("$file is not the expected file"),
-    ]
+        script.call_selecting(change, functions.GUARD_NEW_FILE, f"guard_new_file {arguments}")
+    elif change.new is None:
+        script.select(change)
+        script.call(functions.CHECK_FILE, f'test -d $backup -a ! -e "$file" || check_file "$file" {digest}')
+    else:
+        script.call_selecting(change, functions.GUARD_FILE, f"guard_file {arguments} {digest}")
 
 
-def _staging_lines(change: FileChange) -> list[str]:
-    """Return the commands that fill the backup folder. A second attempt never backs up the new file."""
-    lines = [_selection(change), f"install -d -m 700 {BACKUP_FOLDER} $backup"]
+def _stage(script: _Script, change: FileChange) -> None:
+    """Add the commands that fill the backup folder, from the upload, from the old file or from the text."""
+    script.select(change)
     if change.new is None:
-        return lines
-    if change.old is not None:
-        lines.append(f'{_IS_INSTALLED} || cp -aL "$file" $backup/old')
-    return [*lines, *_new_file_lines(change)]
+        script.add(functions.MAKE_BACKUP_FOLDER)
+    elif change.upload:
+        if change.old is None:
+            script.add(functions.MAKE_BACKUP_FOLDER)
+        else:
+            script.call(functions.BACK_UP_FILE, "back_up_file")
+        script.add(f"{_upload_reader(change)} > $backup/new")
+    elif change.old is not None:
+        rules = edit_rules(change.old_version, change.edits)
+        script.call(functions.EDIT_FILE, *_with_rules("edit_file", rules, change.old_version.syntax.options))
+    else:
+        _stage_text(script, change.new_version.lines)
 
 
-def _new_file_lines(change: FileChange) -> list[str]:
-    """Return the commands that build the new file from the upload, from the old file, or from its text."""
-    if change.upload:
-        return [f"{_upload_reader(change)} > $backup/new"]
-    if change.old is not None:
-        return _awk(edit_program(change.old_version, change.edits), "$backup/old > $backup/new")
-    file_lines = change.new_version.lines
-    texts = [line.shown for line in file_lines if line.shown is not None]
+def _stage_text(script: _Script, lines: Sequence[FileLine]) -> None:
+    texts = [line.shown for line in lines if line.shown is not None]
     if all(_fits_here_document(text) for text in texts):
-        return [f"cat > $backup/new <<'{_DELIMITER}'", *texts, _DELIMITER]
-    return _awk(print_rule("BEGIN", file_lines), "> $backup/new")
+        script.call(functions.WRITE_FILE, f"write_file <<'{_DELIMITER}'", *texts, _DELIMITER)
+    else:
+        script.add(functions.MAKE_BACKUP_FOLDER)
+        script.add(*_with_rules("LC_ALL=C awk", print_rule("BEGIN", lines), ["> $backup/new"]))
 
 
 def _fits_here_document(text: str) -> bool:
@@ -359,42 +377,34 @@ def _fits_here_document(text: str) -> bool:
     return has_only_safe_characters and text != _DELIMITER
 
 
-def _commit_lines(change: FileChange) -> list[str]:
-    """Return the commands that put the new file in place by renaming a draft, or that remove the file."""
-    lines = [_selection(change)]
+def _install(script: _Script, change: FileChange) -> None:
+    """Add the commands that put the new file in place by renaming a draft, or that remove the file."""
+    script.select(change)
     if change.new is None:
-        return [*lines, 'test ! -e "$file" || mv "$file" $backup/old']
-    if change.path.startswith(_CLUSTER_FILE_SYSTEM):
+        script.add('test ! -e "$file" || mv -f "$file" $backup/old')
+    elif change.path.startswith(_CLUSTER_FILE_SYSTEM):
         if change.old is None:
-            lines.append('mkdir -p "${file%/*}"')
-        return [*lines, _replace_shared(change, "new")]
-    if change.old is None:
-        return [*lines, _DRAFT, f'install -D -m {change.mode:o} $backup/new "$draft"; mv "$draft" "$file"']
-    # The copy of the old file provides the owner, the mode and the SELinux label.
-    chmod = 'chmod 600 "$draft"; ' if change.mode == PRIVATE_MODE else ""
-    write = f'cp -a $backup/old "$draft"; {chmod}cat $backup/new > "$draft"; mv "$draft" "$target"'
-    return [*lines, _DRAFT_OF_TARGET, write]
+            script.add('mkdir -p "${file%/*}"')
+        script.call(functions.INSTALL_SHARED_FILE, "install_shared_file new")
+    elif change.old is None:
+        script.call(functions.INSTALL_NEW_FILE, f"install_new_file {change.mode:o}")
+    elif change.mode == PRIVATE_MODE:
+        script.call(functions.INSTALL_FILE, f"install_file {change.mode:o}")
+    else:
+        script.call(functions.INSTALL_FILE, "install_file")
 
 
-def _rollback_lines(change: FileChange) -> list[str]:
-    """Return the commands that restore the old file, if the step has replaced or removed it."""
-    lines = [_selection(change)]
-    if change.old is None:
-        return [*lines, 'rm -f "$file"']
+def _restore(script: _Script, change: FileChange) -> None:
+    """Add the commands that restore the old file, if the step has replaced or removed it."""
+    script.select(change)
     was_removed = change.new is None
-    is_done = 'test ! -e "$file"' if was_removed else _IS_INSTALLED
-    if change.path.startswith(_CLUSTER_FILE_SYSTEM):
-        restore = _replace_shared(change, "old")
+    is_done = 'test ! -e "$file"' if was_removed else functions.IS_INSTALLED
+    if change.old is None:
+        script.add('rm -f "$file"')
+    elif change.path.startswith(_CLUSTER_FILE_SYSTEM):
+        script.call(functions.INSTALL_SHARED_FILE, f"if {is_done}; then install_shared_file old; fi")
     elif was_removed:
-        lines.append(_DRAFT)
-        restore = 'cp -a $backup/old "$draft"; mv "$draft" "$file"'
-    else:  # The path may be a symbolic link, which must stay in place.
-        lines.append(_DRAFT_OF_TARGET)
-        restore = 'cp -a $backup/old "$draft"; mv "$draft" "$target"'
-    return [*lines, f"if {is_done}; then {restore}; fi"]
-
-
-def _replace_shared(change: FileChange, version: str) -> str:
-    """Return the commands that replace a file in /etc/pve, which has neither modes nor owners to set."""
-    draft = quote(change.draft_path) if change.draft_path else '"$file.new"'
-    return f'cat $backup/{version} > {draft}; mv {draft} "$file"'
+        script.add("draft=${file%/*}/.mcast-draft")
+        script.add(f'if {is_done}; then command cp -a $backup/old "$draft"; mv -f "$draft" "$file"; fi')
+    else:
+        script.call(functions.RESTORE_FILE, "restore_file")

@@ -33,7 +33,9 @@ from multicast_harness._internal.workflows.procedures.instructions.model import 
     CommandBlock,
     CommandKind,
     Instructions,
+    ShellFunction,
 )
+from multicast_harness._internal.workflows.procedures.instructions.shell import define
 from multicast_harness._internal.workflows.procedures.ordering.proxmox import writing_node
 from multicast_harness._internal.workflows.procedures.ordering.steps import StepTransition
 
@@ -50,6 +52,11 @@ _ZONE_QUERIES = {
 }
 """The elements of a zone that firewall-cmd can query, each with the format of its value."""
 _MAX_QUERIES = 4
+_CHECK_RULES = ShellFunction(
+    usage="check_rules RECORD: fail unless the input equals the rules that the step listed after loading.",
+    source='check_rules() { cmp -s - "$1" || '
+    '{ echo "the loaded rules are not those of the new files" >&2; false; }; }',
+)
 
 
 def firewall_instructions(transition: StepTransition) -> Instructions:
@@ -141,12 +148,7 @@ def _rules_by_table(firewall: FirewallFiles | None) -> dict[tuple[str, str], lis
 
 def _recorded(listing: str, record: str) -> tuple[str, list[str]]:
     """Return the command that records the loaded rules, and the check that compares them."""
-    check = [
-        "# The rules must equal those that the step listed after it had loaded the files.",
-        f"{listing} | cmp -s - {record} ||",
-        '  { echo "the loaded rules are not those of the new files" >&2; false; }',
-    ]
-    return f"{listing} > {record}", check
+    return f"{listing} > {record}", [*define(_CHECK_RULES), f"{listing} | check_rules {record}"]
 
 
 # --- Proxmox VE and firewalld -------------------------------------------------------------------------------

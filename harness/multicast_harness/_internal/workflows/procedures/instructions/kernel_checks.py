@@ -10,17 +10,28 @@ from multicast_harness._internal.site.host_settings.interfaces import ActiveInte
 from multicast_harness._internal.site.hosts import HostRoute
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, vlans
 from multicast_harness._internal.workflows.procedures.instructions.files import quote
+from multicast_harness._internal.workflows.procedures.instructions.model import ShellFunction
+from multicast_harness._internal.workflows.procedures.instructions.shell import define
 from multicast_harness._internal.workflows.procedures.ordering.kernel_state import (
     NetworkChange,
     has_new_mtu,
 )
 
-_HAS_FUNCTION = (
-    r"""has() { text=$1; shift; { echo; "$@"; } 2>&1 | tr -s '\t\n",[]' ' ' | grep -qF " $text "; }"""
+_HAS = ShellFunction(
+    usage="has TEXT COMMAND...: test whether the output of a command contains some words.",
+    source=r"""has() { text=$1; shift; { echo; "$@"; } 2>&1 | tr -s '\t\n",[]' ' ' | grep -qF " $text "; }""",
 )
 _TEST_FUNCTIONS = {
-    "shows": """shows() { has "$@" || { shift; echo "$* does not show $text" >&2; false; }; }""",
-    "lacks": """lacks() { if has "$@"; then shift; echo "$* still shows $text" >&2; false; fi; }""",
+    "shows": ShellFunction(
+        usage="shows TEXT COMMAND...: fail unless the output contains the words.",
+        source="""shows() { has "$@" || { shift; echo "$* does not show $text" >&2; false; }; }""",
+        calls=(_HAS,),
+    ),
+    "lacks": ShellFunction(
+        usage="lacks TEXT COMMAND...: fail if the output contains the words.",
+        source="""lacks() { if has "$@"; then shift; echo "$* still shows $text" >&2; false; fi; }""",
+        calls=(_HAS,),
+    ),
 }
 _MAX_VLAN_CHECKS = 6
 
@@ -39,11 +50,8 @@ def with_functions(checks: Iterable[str]) -> list[str]:
     """Return some checks, after the definitions of the shell functions that they use."""
     lines = list(checks)
     first_words = {line.partition(" ")[0] for line in lines}
-    definitions = [definition for name, definition in _TEST_FUNCTIONS.items() if name in first_words]
-    if not definitions:
-        return lines
-    comment = "# Each test looks for a text in the output of the command that follows the text."
-    return [comment, _HAS_FUNCTION, *definitions, *lines]
+    functions = [function for name, function in _TEST_FUNCTIONS.items() if name in first_words]
+    return [*define(*functions), *lines]
 
 
 def kernel_checks(change: NetworkChange) -> Iterator[str]:

@@ -56,6 +56,15 @@ ONLY_WAITS = Outline()
 """The outline of a block that changes nothing."""
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ShellFunction:
+    """A function that blocks of shell commands call. ``usage`` is the comment above its definition."""
+
+    usage: str
+    source: str
+    calls: tuple[ShellFunction, ...] = ()
+
+
 @dataclass(frozen=True, slots=True)
 class CommandBlock:
     """A block of lines, which an operator completes on all ``devices`` before beginning the next block.
@@ -64,6 +73,9 @@ class CommandBlock:
     switch's check must contain the lines in ``expected``, and must not contain those in ``unexpected``.
     ``is_tested`` is false for switch commands that were not applied to the switch's configuration, and for
     shell commands that have never been run with the real program. ``outline`` is None if it equals ``lines``.
+
+    ``lines`` is self-contained. The finished block of a step also has the ``functions`` that its subshell
+    defines, and the other commands of the subshell in ``body``.
     """
 
     devices: tuple[str, ...]
@@ -75,6 +87,8 @@ class CommandBlock:
     unexpected: tuple[str, ...] = ()
     is_tested: bool = True
     outline: Outline | None = None
+    functions: tuple[ShellFunction, ...] = ()
+    body: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

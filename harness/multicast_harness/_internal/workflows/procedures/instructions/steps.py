@@ -23,6 +23,7 @@ from multicast_harness._internal.workflows.procedures.instructions.model import 
     Outline,
 )
 from multicast_harness._internal.workflows.procedures.instructions.networks import network_instructions
+from multicast_harness._internal.workflows.procedures.instructions.shell import in_subshell
 from multicast_harness._internal.workflows.procedures.instructions.switches import switch_instructions
 from multicast_harness._internal.workflows.procedures.ordering.assessments import assessment_of
 from multicast_harness._internal.workflows.procedures.ordering.steps import (
@@ -34,8 +35,6 @@ from multicast_harness._internal.workflows.procedures.ordering.steps import (
 
 _Writer = Callable[[StepTransition], Instructions]
 _CONNECTIVITY_ACTIONS = (StepAction.SWITCH, StepAction.NETWORK, StepAction.CABLES, StepAction.FIREWALL)
-_FUNCTION = re.compile(r"(?P<name>\w+)\(\) \{ .* \}")
-"""Matches the definition of a shell function on one line."""
 _UNTESTED = re.compile(
     r"\b(?:pvecm (?:add|delnode|qdevice)|pcs cluster node clear|crm_node|corosync-qdevice-net-certutil"
     r"|cman_tool|fence_tool|service (?:cman|rgmanager)|ceph --connect-timeout|ovs-(?:vsctl|appctl)"
@@ -159,7 +158,7 @@ def _joined_checks(blocks: Sequence[CommandBlock]) -> list[CommandBlock]:
     for block in blocks:
         if joined and _are_for_same_shells(joined[-1], block):
             last = joined[-1]
-            lines = _without_repeated_functions((*last.lines, *block.lines))
+            lines = (*last.lines, *block.lines)
             joined[-1] = replace(last, lines=lines, notes=(*last.notes, *block.notes))
         else:
             joined.append(block)
@@ -171,35 +170,15 @@ def _are_for_same_shells(first: CommandBlock, second: CommandBlock) -> bool:
     return are_shell_blocks and first.devices == second.devices
 
 
-def _without_repeated_functions(lines: Sequence[str]) -> tuple[str, ...]:
-    """Drop each definition of a shell function that repeats the definition which is already in effect."""
-    remaining_lines = []
-    definitions: dict[str, str] = {}
-    for line in lines:
-        if match := _FUNCTION.fullmatch(line):
-            if definitions.get(match["name"]) == line:
-                continue
-            definitions[match["name"]] = line
-        remaining_lines.append(line)
-    return tuple(remaining_lines)
-
-
 def _as_pasted(blocks: Sequence[CommandBlock]) -> tuple[CommandBlock, ...]:
-    """Put each block of several shell commands into a subshell that stops at a failure, or prints OK.
-
-    The shell reads the whole block before it runs the first command, and a failure does not end the session.
-    A block with an untested command is marked.
-    """
+    """Put the shell commands of each block into a subshell, and mark a block with an untested command."""
     wrapped = []
     for block in blocks:
         if block.kind is not CommandKind.SHELL:
             wrapped.append(block)
             continue
-        lines = block.lines
-        if len(lines) > 1:
-            lines = ("( set -e", *lines, "echo OK", ")")
-        has_untested_command = any(_UNTESTED.search(line) for line in lines)
+        has_untested_command = any(_UNTESTED.search(line) for line in block.lines)
         is_tested = block.is_tested and not has_untested_command
         outline = block.outline or Outline(after=block.lines)
-        wrapped.append(replace(block, lines=lines, is_tested=is_tested, outline=outline))
+        wrapped.append(replace(in_subshell(block), is_tested=is_tested, outline=outline))
     return tuple(wrapped)

@@ -21,6 +21,7 @@ from multicast_harness._internal.workflows.needs.state import (
     cluster_nodes,
     link_addresses,
 )
+from multicast_harness._internal.workflows.procedures.instructions import shell
 from multicast_harness._internal.workflows.procedures.instructions.model import ONLY_WAITS, CommandBlock
 from multicast_harness._internal.workflows.procedures.ordering.assessments import (
     assessment_of,
@@ -41,10 +42,9 @@ def await_lines(conditions: Sequence[str], limit_s: int = WAIT_S) -> tuple[str, 
     """Return the commands that test each condition once per second until it holds, or else fail."""
     if not conditions:
         return ()
-    loop = f'for try in $(seq {limit_s}); do eval "$1" && return; sleep 1; done'
-    function = f'await() {{ {loop}; echo "FAILED: $1" >&2; false; }}'
-    calls = [f"await {shlex.quote(condition)}" for condition in conditions]
-    return (function, *calls)
+    tries = "" if limit_s == shell.DEFAULT_TRIES else f" {limit_s}"
+    calls = [f"await {shlex.quote(condition)}{tries}" for condition in conditions]
+    return (*shell.define(shell.AWAIT), *calls)
 
 
 def await_block(nodes: Sequence[str], conditions: Sequence[str], limit_s: int = WAIT_S) -> CommandBlock:
