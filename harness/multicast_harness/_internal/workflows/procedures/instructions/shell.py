@@ -16,7 +16,8 @@ AWAIT = ShellFunction(
     source=f'await() {{ for try in $(seq ${{2:-{DEFAULT_TRIES}}}); do eval "$1" && return; sleep 1; done; '
     'echo "FAILED: $1" >&2; false; }',
 )
-_MAX_LINE_LENGTH = 120
+_MAX_INLINE_LENGTH = 48
+"""A single command up to this length shares one line with the beginning and the end of its subshell."""
 
 
 class _DefinitionLine(str):
@@ -81,7 +82,8 @@ class Preamble:
         counts = Counter(block.body for block in blocks if _only_waits(block))
         waits = {}
         for body, count in counts.items():
-            if count > 1:  # The checksum keeps another runbook from redefining the function.
+            if count > 1 and not _is_inline(body):
+                # The checksum keeps another runbook from redefining the function.
                 waits[body] = f"await_cluster_{_checksum(body)}"
         return cls(tuple(functions), waits)
 
@@ -100,7 +102,7 @@ class Preamble:
         if "#" in last:  # A comment would swallow the rest of its line.
             return (opening, *body, "echo OK )")
         closing = f"{last}; echo OK )"
-        if not commands and len(opening) + len(closing) < _MAX_LINE_LENGTH:
+        if _is_inline(body):
             return (f"{opening}; {closing}",)
         return (opening, *commands, closing)
 
@@ -118,6 +120,10 @@ class Preamble:
     def _marker(self) -> str:
         """The variable that the preamble sets. Its name differs if another runbook has other functions."""
         return f"mcast_{_checksum(self._definitions)}"
+
+
+def _is_inline(body: Sequence[str]) -> bool:
+    return len(body) == 1 and len(body[0]) <= _MAX_INLINE_LENGTH
 
 
 def _only_waits(block: CommandBlock) -> bool:
