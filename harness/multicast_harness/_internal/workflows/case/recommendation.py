@@ -1,4 +1,4 @@
-"""Combine the model's fix and the remedies of the diagnosed causes into the fix that a case recommends."""
+"""Propose the model's fix, and the remedies that the rules supply for the diagnosed causes."""
 
 from __future__ import annotations
 
@@ -7,65 +7,89 @@ from dataclasses import replace
 
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause
+from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.disable_reasons import DISABLE_REASONS
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.switch_state import PortState
+from multicast_harness._internal.diagnostics.diagnosis.facts import HostFilter
 from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.firewall_advice import advise
+from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.flows import HostFlow, filtered_flows
+from multicast_harness._internal.diagnostics.diagnosis.topics.ports.status_findings import failed_ports
 from multicast_harness._internal.reporting.case import CaseFix, FixStep, ReproductionStatus
-from multicast_harness._internal.site.changes import HostCommands, ManualEdit, SiteChange, SiteEdit
+from multicast_harness._internal.site.changes import (
+    START_COROSYNC,
+    HostCommands,
+    ManualEdit,
+    SiteChange,
+    SiteEdit,
+)
 from multicast_harness._internal.site.openings import FRONT_END_PROGRAMS
 from multicast_harness._internal.verdict import Claim, Context, decide
+from multicast_harness._internal.workflows.case.proposals import Proposal, group_by_nodes
 from multicast_harness._internal.workflows.case.reading import Reading
 from multicast_harness._internal.workflows.case.repair import Repair
 from multicast_harness._internal.workflows.case.simulation import Simulation
+from multicast_harness._internal.workflows.emit.port_recovery import enable_commands, recovery_commands
 
 _NOT_REPRODUCED = (
     "this fix removes a failure that the model predicts, but was not tested on an observed symptom"
 )
 _DIRECT_RULE = (
     "in the model, a rule that accepts this traffic removes the failure; the firewall's front end would "
-    "discard such a rule, so these commands change the front end instead"
+    "discard such a rule, so this fix changes the front end instead"
 )
 
 
-def recommend_fix(reading: Reading, simulation: Simulation) -> CaseFix | None:
-    """Return the fix for the first cause and the other probable faults, or None if there is no fault.
+def causes_to_fix(reading: Reading) -> list[Cause]:
+    """Return the first cause and the other probable faults.
 
-    A verified fix contains only the changes that the model ran. Any other fix also includes the commands for
-    each further fault. In both cases, ``remaining`` names the faults that the fix does not cover.
+    A corosync that has stopped beside another fault is omitted, because every fix ends by starting it.
     """
     if not reading.faults:
-        return None
-    first, repair = reading.faults[0], simulation.repair
-    faults = [first, *(cause for cause in reading.assessment.faults if cause.key != first.key)]
-    repaired = [cause for cause in faults if repair is not None and repair.removes(cause.key)]
-    is_managed = repaired == [first] and _uses_front_end(first)
-    if is_managed:
-        repaired = []
-    others = [cause for cause in faults if cause not in repaired]
-    parts: list[CaseFix] = []
-    is_verified = False
-    if repair is not None and repaired:
-        modelled = _modelled_fix(repair, repaired, simulation)
-        parts.append(modelled)
-        if first in repaired:
-            is_verified = modelled.is_verified
-    remaining: list[str] = []
-    for cause in others:
-        if cause is first:
-            parts.insert(0, replace(_remedy(cause), notes=(_DIRECT_RULE,) if is_managed else ()))
-        elif cause.commands and not is_verified:
-            parts.append(_remedy(cause))
+        return []
+    first = reading.faults[0]
+    causes = [first, *(cause for cause in reading.assessment.faults if cause.key != first.key)]
+    return [cause for cause in causes if cause.commands != (START_COROSYNC,)] or causes
+
+
+def diagnosed_proposals(reading: Reading, simulation: Simulation) -> list[Proposal]:
+    """Return the model's fix if it removes a diagnosed cause, followed by the remedy of each cause."""
+    causes, repair = causes_to_fix(reading), simulation.repair
+    nodes = [node.name for node in reading.assessment.traffic.nodes]
+    repaired = [cause for cause in causes if repair is not None and repair.removes(cause.key)]
+    commands = [_host_commands(cause, reading) for cause in causes]
+    is_managed = bool(repaired) and repaired == causes[:1] and _uses_front_end(commands[0])
+    proposals = []
+    if repair is not None and repaired and not is_managed:
+        fix = _modelled_fix(repair, repaired, simulation)
+        clauses = group_by_nodes((change.text for change in repair.changes), nodes)
+        is_verified = fix.is_verified and causes[0] in repaired
+        fix = replace(fix, text=", and ".join(clauses) or fix.text, is_verified=is_verified)
+        proposals.append(Proposal(fix=fix, causes=tuple(repaired)))
+    for cause, edits in zip(causes, commands, strict=True):
+        notes = (_DIRECT_RULE,) if is_managed and cause in repaired else ()
+        remedy = _remedy(cause, edits)
+        remedy = replace(remedy, notes=notes, steps=remedy.steps or tuple(port_steps(cause, reading.facts)))
+        proposals.append(Proposal(fix=remedy, causes=(cause,)))
+    return proposals
+
+
+def port_steps(cause: Cause, facts: FactIndex) -> Iterator[FixStep]:
+    """Yield the commands that enable the ports of a cause, if their switches show them as disabled."""
+    for failed in facts.derived(failed_ports):
+        platform, port = failed.switch.platform, failed.port.port
+        if failed.port.site not in cause.sites:
+            continue
+        if failed.state is PortState.ERROR_DISABLED:
+            reason = next(
+                (report.reason for report in failed.reports if report.reason in DISABLE_REASONS), ""
+            )
+            commands = recovery_commands(platform, port, reason)
+        elif failed.state is PortState.SHUT_DOWN:
+            commands = enable_commands(platform, port)
         else:
-            remaining.append(f"{cause.title}; to fix it, {cause.kind.remedy}")
-    edits: list[SiteEdit] = []
-    for part in parts:
-        edits += part.change.edits
-    return CaseFix(
-        change=SiteChange(edits=tuple(edits)),
-        text="; also ".join(part.text for part in parts),
-        is_verified=is_verified,
-        steps=tuple(step for part in parts for step in part.steps),
-        notes=tuple(note for part in parts for note in part.notes),
-        remaining=(*(fault for part in parts for fault in part.remaining), *remaining),
-    )
+            continue
+        yield FixStep(device=failed.switch.name, text=f"enable {port}", commands=commands)
 
 
 def _modelled_fix(repair: Repair, repaired: Sequence[Cause], simulation: Simulation) -> CaseFix:
@@ -90,9 +114,27 @@ def _describe_doubt(doubt: Assumption | str) -> str:
     return doubt
 
 
-def _uses_front_end(cause: Cause) -> bool:
-    """Return whether a cause is fixed in a firewall front end, whose rules the model edits directly."""
-    return any(command.split()[0] in FRONT_END_PROGRAMS for command in cause.commands)
+def _host_commands(cause: Cause, reading: Reading) -> list[HostCommands]:
+    """Return the commands that remove a cause on each of its hosts, as far as the rules know them."""
+    by_host = {host: (commands, undo) for host, commands, undo in cause.host_commands}
+    # A rule supplies no commands for a filter that several hosts have, because it names no single site.
+    flows: dict[str, list[HostFlow]] = {}
+    for evidence in cause.supports if cause.key.startswith("host-firewall-") else ():
+        for fact in evidence.facts:
+            if isinstance(fact, HostFilter) and fact.where and fact.where not in by_host:
+                flows.setdefault(fact.where, []).extend(filtered_flows(reading.facts, fact))
+    for host, blocked in flows.items():
+        advice = advise(reading.facts, host, blocked)
+        by_host[host] = advice.commands, advice.undo
+    edits = [
+        HostCommands(device=host, commands=commands, undo=undo) for host, (commands, undo) in by_host.items()
+    ]
+    return [edit for edit in edits if edit.commands]
+
+
+def _uses_front_end(edits: Sequence[HostCommands]) -> bool:
+    """Return whether some commands change a firewall front end, whose rules the model edits directly."""
+    return any(command.split()[0] in FRONT_END_PROGRAMS for edit in edits for command in edit.commands)
 
 
 def _unrepaired_hosts(repair: Repair, causes: Sequence[Cause]) -> Iterator[str]:
@@ -104,21 +146,30 @@ def _unrepaired_hosts(repair: Repair, causes: Sequence[Cause]) -> Iterator[str]:
             yield from _on_other_hosts(cause, changed)
 
 
-def _remedy(cause: Cause) -> CaseFix:
-    """Return the general remedy of a cause, with the commands that its rule supplies for the first site."""
-    if not cause.commands:
-        manual = ManualEdit(device="", text=cause.kind.remedy)
-        return CaseFix(text=cause.kind.remedy, is_verified=False, change=SiteChange(edits=(manual,)))
-    device = next(iter(cause.devices), "")
-    edit: SiteEdit = ManualEdit(device=device, text=cause.kind.remedy)
-    if any(site.host == device for site in cause.sites):
-        edit = HostCommands(device=device, commands=cause.commands, undo=cause.undo)
+def _remedy(cause: Cause, on_hosts: Sequence[HostCommands]) -> CaseFix:
+    """Return the general remedy of a cause, with the commands that its rules supply."""
+    text = cause.kind.remedy
+    commands = on_hosts[0].commands if on_hosts else cause.commands
+    if not commands:
+        manual = ManualEdit(device="", text=text)
+        return CaseFix(text=text, is_verified=False, change=SiteChange(edits=(manual,)))
+    summary, _, details = text.partition(": ")
+    if commands[0] in details:  # The steps list the commands.
+        text = summary
+    edits: list[SiteEdit] = list(on_hosts)
+    steps = [
+        FixStep(device=edit.device, text=text, commands=edit.commands, undo=edit.undo) for edit in on_hosts
+    ]
+    if not on_hosts:
+        device = next(iter(cause.devices), "")
+        edits.append(ManualEdit(device=device, text=text))
+        steps.append(FixStep(device=device, text=text, commands=cause.commands, undo=cause.undo))
     return CaseFix(
-        change=SiteChange(edits=(edit,)),
-        text=cause.kind.remedy,
+        change=SiteChange(edits=tuple(edits)),
+        text=text,
         is_verified=False,
-        steps=(FixStep(device=device, text=cause.kind.remedy, commands=cause.commands, undo=cause.undo),),
-        remaining=tuple(_on_other_hosts(cause, {device})),
+        steps=tuple(steps),
+        remaining=tuple(_on_other_hosts(cause, {step.device for step in steps})),
     )
 
 

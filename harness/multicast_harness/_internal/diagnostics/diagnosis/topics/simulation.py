@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite, KnownCause
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding
+from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, make_finding
 from multicast_harness._internal.diagnostics.diagnosis.observation import DescribedFact
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import DiagnosisRule, Weight, define, rule
 
@@ -39,10 +39,18 @@ class ModelFinding(DescribedFact):
     title: str = ""
     remedy: str = ""
     command: str = ""
+    is_injected: bool = False
+    """Whether the configuration works, and the model fails only because its network drops multicast."""
 
     def describe(self) -> str:
         """Return the model's explanation."""
         return self.text
+
+
+def find_injected_match(case: FactIndex) -> RuleFinding | None:
+    """Detect that the model matches the evidence if its network drops all multicast."""
+    facts = [fact for fact in case.all(ModelFinding) if fact.is_injected]
+    return make_finding(facts[0].text, facts) if facts else None
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,7 +62,7 @@ class PredictedFailures:
 
     def __call__(self, case: FactIndex) -> Iterator[RuleFinding]:
         for fact in case.all(ModelFinding):
-            if (fact.cause, fact.is_confirmed) == (self.cause, self.is_confirmed):
+            if (fact.cause, fact.is_confirmed) == (self.cause, self.is_confirmed) and not fact.is_injected:
                 for site in fact.sites or (None,):
                     yield RuleFinding(
                         text=fact.text,

@@ -19,6 +19,7 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import Fact
 from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names
 from multicast_harness._internal.diagnostics.diagnosis.graded_findings import Graded
 from multicast_harness._internal.diagnostics.diagnosis.incidents.context import onset_time
+from multicast_harness._internal.diagnostics.diagnosis.incidents.querier_absence import find_querier_absence
 from multicast_harness._internal.diagnostics.diagnosis.incidents.switch_clock import (
     DETECTION_S,
     NEAR_S,
@@ -80,8 +81,10 @@ def _persists(case: FactIndex, end_s: float | None) -> bool:
 def find_restarts(case: FactIndex) -> Iterator[Graded]:
     """Find the switches whose log, uptime or nodes show a restart during an incident."""
     for incident in reversed(case.timeline.current):
+        absence = find_querier_absence(case, incident)
         for view in switch_views(case, incident):
-            if (restart := view.restart) is None:
+            # The restart of a switch that only sends the queries has a separate cause.
+            if (restart := view.restart) is None or (absence and absence.querier == view.switch.name):
                 continue
             name, links = view.switch.name, _links_through(view.switch)
             is_logged = isinstance(restart.evidence[0], SwitchEvent)

@@ -6,7 +6,11 @@ of systemd and systemd-networkd, NetworkManager, dhclient, dhcpcd, Avahi, ntpd a
 
 from __future__ import annotations
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import DHCP_FAILED, LEASE_LOST
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import (
+    DHCP_FAILED,
+    LEASE_LOST,
+    NETWORKING_OFF,
+)
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import EventKind as K
 from multicast_harness._internal.ingest.outputs.cluster.logs.rules import MessageRule, rule
 
@@ -85,6 +89,7 @@ _NETWORK_MANAGER = (
     *rule(K.CARRIER_LOST, rf"{_STATE}activated -> unavailable \(reason 'carrier-changed'"),
     *rule(K.CARRIER_UP, rf"{_DEVICE}(?:carrier: )?link connected"),
     *rule(K.ADDRESS_REMOVED, rf"{_STATE}\S+ -> failed \(reason 'ip-config-", detail=DHCP_FAILED),
+    *rule(K.NETWORK_STOPPED, rf"{_STATE}activated -> \S+ \(reason 'sleeping'", detail=NETWORKING_OFF),
     *rule(
         K.NETWORK_STOPPED,
         rf"{_STATE}activated -> (?:deactivating|disconnected|unmanaged)",
