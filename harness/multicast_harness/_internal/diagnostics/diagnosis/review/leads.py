@@ -53,7 +53,7 @@ _VRRP = (
     "ip -br address; journalctl -u keepalived -n 50",
     "the instance's interface must be up and have its own address, and its track scripts must succeed",
 )
-_KERNEL = ("journalctl -k -n 200", "the preceding kernel messages show how the problem began")
+_KERNEL = ("journalctl _TRANSPORT=kernel -n 200", "the preceding kernel messages show how the problem began")
 _MEMBERS = (
     "corosync-quorumtool -s; corosync-cfgtool -s; journalctl -u corosync -n 100",
     "the output shows which nodes and links are missing now, and corosync's log shows what failed first",

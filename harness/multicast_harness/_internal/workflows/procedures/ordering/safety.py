@@ -17,10 +17,7 @@ from multicast_harness._internal.workflows.procedures.ordering.steps import (
     StepTransition,
     perform_in_turn,
 )
-from multicast_harness._internal.workflows.procedures.ordering.transients import list_phases, negotiation_s
-
-_LINK_RECOVERY_S = 3.0
-"""The time that kronosnet needs to bring a link up again."""
+from multicast_harness._internal.workflows.procedures.ordering.transients import list_phases, spare_time_s
 
 
 class Harm(NamedTuple):
@@ -129,15 +126,11 @@ def predict_pause_harm(transition: StepTransition, outsiders: frozenset[str]) ->
 def _transient_harm(transition: StepTransition, before: Membership, excused: frozenset[str]) -> Harm | None:
     """Describe the harm of an interruption that lasts long enough for a new membership to form."""
     state = transition.after
-    # A new membership forms when both the token timeout and the consensus timeout have expired.
-    timeouts_s = [config.token_s + config.consensus_s for config in state.running.values()]
-    tolerated_s = min(timeouts_s, default=0.0)
     # A booting node starts corosync only when its links are up.
     booting = transition.step.devices(StepAction.POWER_ON)
     steady = {node: config for node, config in state.running.items() if node not in booting}
     for phase in reversed(list_phases(transition)):
-        interruption_s = phase.until_s + negotiation_s(phase, state) + _LINK_RECOVERY_S
-        if interruption_s < tolerated_s:
+        if spare_time_s(phase, state) > 0:
             continue
         membership = Assessment(replace(phase.state, running=steady)).membership
         if _is_harmed(before, membership, excused):

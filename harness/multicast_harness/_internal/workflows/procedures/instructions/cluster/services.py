@@ -11,6 +11,7 @@ from multicast_harness._internal.workflows.procedures.instructions.files import 
 from multicast_harness._internal.workflows.procedures.instructions.model import CommandBlock
 from multicast_harness._internal.workflows.procedures.ordering.assessments import assessment_of
 
+_FENCING_ENABLED = "crm_attribute --name fencing-enabled --query --quiet 2>/dev/null"
 _HAS_PACEMAKER = "[ -e /var/lib/pacemaker/cib/cib.xml ]"
 _HAS_RGMANAGER = "[ -x /etc/init.d/rgmanager ]"
 _DEVICE = "corosync-qdevice"
@@ -239,7 +240,10 @@ def fencing_blocks(state: SiteState, earlier: SiteState) -> list[CommandBlock]:
         return []
     stack = Stack.of(state)
     if stack in {Stack.PCS, Stack.SYSTEMD}:
-        return [CommandBlock(devices=(_quorate_node(state),), lines=(_stonith_command(state),))]
+        # Since Pacemaker 3.0.2, the old name of the property counts only while the new name is unset.
+        update = f"crm_attribute --name fencing-enabled --update {str(state.is_armed).lower()}"
+        lines = _stonith_command(state), _only_if(f"{_FENCING_ENABLED} >/dev/null", update)
+        return [CommandBlock(devices=(_quorate_node(state),), lines=lines)]
     nodes = list(state.running)
     if stack is Stack.PROXMOX:  # The watchdog is armed only while the HA services run.
         commands = _manager_starts(state) if state.is_armed else _manager_stops(earlier)
@@ -263,7 +267,8 @@ def fencing_conditions(state: SiteState) -> list[str]:
     if Stack.of(state) in {Stack.PROXMOX, Stack.CMAN}:
         return started_conditions(state)
     enabled = "true" if state.is_armed else "false"
-    query = f"crm_attribute --name stonith-enabled --query --quiet | grep -qx {enabled}"
+    value = f"{_FENCING_ENABLED} || crm_attribute --name stonith-enabled --query --quiet"
+    query = f"{{ {value}; }} | grep -qx {enabled}"
     if Stack.of(state) is Stack.PCS:
         return [query]
     return [_only_if(_HAS_PACEMAKER, query)]
