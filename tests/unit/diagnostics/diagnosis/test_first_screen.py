@@ -1,5 +1,8 @@
 """The commands of a diagnosed fix, and the advice for input that shows no cluster."""
 
+import re
+import shutil
+
 import pytest
 from multicast_harness import diagnose_case
 from multicast_harness._internal.cli import execute
@@ -47,6 +50,17 @@ def test_switch_commands_are_on_the_first_screen_and_saving_comes_last():
     assert step.undo
     assert all(line in first_screen(case) for line in step.commands)
     assert outline(case)[-1] == (["sw2"], "persist", "write memory")
+
+
+def test_tentative_commit_is_followed_by_its_confirmation(tmp_path):
+    site = shutil.copytree("benchmarks/layouts/pve5-multicast", tmp_path / "site")
+    switch = site / "ex2200.conf"
+    switch.write_text(re.sub(r"(?m)^set protocols igmp .*\n", "", switch.read_text()))
+
+    lines = [(kind, text) for _, kind, text in outline(diagnose_case([site], lab=False, within_s=600))]
+
+    assert any(kind == "run" and text.startswith("commit confirmed") for kind, text in lines)
+    assert any(kind == "persist" and text.startswith("commit") for kind, text in lines)
 
 
 @pytest.mark.parametrize(("name", "text"), [("hosts", "10.0.0.1 web1\n"), ("interfaces", INTERFACES)])

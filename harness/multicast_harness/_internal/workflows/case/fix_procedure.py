@@ -49,9 +49,13 @@ def _add_save(block: CommandBlock, steps: list[FixStep], outline: list[FixAction
     """Add the commands that save a switch's configuration to its last step, and to the end of the outline."""
     position = max(index for index, step in enumerate(steps) if step.device in block.devices)
     steps[position] = replace(steps[position], persist=block.lines)
-    lines = tuple(FixLine(LineKind.SAVE, line) for line in block.lines)
-    if outline[-1].devices == block.devices:
-        outline[-1] = replace(outline[-1], lines=(*outline[-1].lines, *lines))
+    lines = tuple(FixLine(LineKind.NOTE, note) for note in block.notes)
+    lines += tuple(FixLine(LineKind.SAVE, line) for line in block.lines)
+    last = outline[-1]
+    if last.devices == block.devices:
+        outline[-1] = replace(last, lines=(*last.lines, *lines))
+    elif last.lines == lines:
+        outline[-1] = replace(last, devices=(*last.devices, *block.devices))
     else:
         outline.append(FixAction(devices=block.devices, lines=lines))
 

@@ -24,7 +24,7 @@ _ON_SWITCHES = (*QUERIER_CAUSES, "port-filters-igmp", "port-filters-multicast")
 _HYPOTHESIS = "replica-hypothesis"
 _QUERIER_OPTIONS = (("mcast_router", 2, 1), ("mcast_query_use_ifaddr", 1, 0), ("mcast_querier", 1, 0))
 """Each option, its new value and its default. A host ignores its own queries, so it needs mcast_router."""
-_RESTART = "nodes with different transports cannot communicate, so corosync must restart on all nodes at once"
+_RESTART = "nodes with different transports cannot communicate until corosync has restarted on all of them"
 
 
 def workarounds(needs: SiteNeeds, causes: Sequence[Cause]) -> Iterator[Proposal]:

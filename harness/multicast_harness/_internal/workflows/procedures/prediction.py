@@ -11,7 +11,10 @@ from multicast_harness._internal.workflows.change_check.inputs.snapshot_files im
 from multicast_harness._internal.workflows.needs.cablings.search import Cablings
 from multicast_harness._internal.workflows.procedures.instructions.model import CommandBlock, Instructions
 from multicast_harness._internal.workflows.procedures.instructions.steps import step_instructions
-from multicast_harness._internal.workflows.procedures.instructions.switches import save_commands
+from multicast_harness._internal.workflows.procedures.instructions.switches import (
+    confirmations,
+    save_commands,
+)
 from multicast_harness._internal.workflows.procedures.ordering.candidates import alternatives, best_order
 from multicast_harness._internal.workflows.procedures.ordering.steps import with_undo_versions
 from multicast_harness._internal.workflows.procedures.ordering.syntax import StepParser
@@ -19,7 +22,7 @@ from multicast_harness._internal.workflows.procedures.recorded_state import with
 
 
 class PredictedInstructions(NamedTuple):
-    """The instructions of each step, and the blocks that finally save the configurations of the switches."""
+    """The instructions of each step, and the blocks that make the changes of the switches permanent."""
 
     steps: Sequence[Instructions]
     save: Sequence[CommandBlock]
@@ -36,4 +39,8 @@ def predict_instructions(old: Site, new: Site, on_progress: Callable[[str], None
         procedure = procedure if alternative is None else alternative.procedure
     transitions = with_undo_versions(procedure.transitions)
     steps = [step_instructions(transition) for transition in transitions]
-    return PredictedInstructions(steps, save_commands(transitions))
+    # A further commit on a switch confirms the previous one, so each switch needs only one confirmation.
+    confirming: dict[CommandBlock, None] = {}
+    for transition in transitions:
+        confirming.update(dict.fromkeys(confirmations(transition)))
+    return PredictedInstructions(steps, (*confirming, *save_commands(transitions)))
