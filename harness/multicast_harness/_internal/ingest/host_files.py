@@ -31,6 +31,7 @@ _USUAL_FOLDERS = {
 }
 """The folder of each kind of loose file, and a pattern that finds the file's name within that folder."""
 _SUSE_SETTING = re.compile(r"^STARTMODE=", re.MULTILINE)
+_SUSE_RELEASE = re.compile(r"^ID(?:_LIKE)?=.*(?:sles|suse)", re.MULTILINE)
 _FIRST_SETTING = re.compile(r"^(?:\[connection\]|\[Match\]|DEVICE=|network:)", re.MULTILINE)
 """Matches a line that occurs only once in a file, so that a repetition shows several files."""
 _OTHER_NETWORK_FILE = re.compile(
@@ -55,6 +56,17 @@ def find_host_files(site: Site, configuration: Configuration) -> tuple[HostFile,
         found = [_network_file(member, file, configuration)]
     paths = {each.path for each in found}
     return (*found, *(other for other in _other_files(site, member.host) if other.path not in paths))
+
+
+def is_suse(site: Site) -> bool:
+    """Return whether a host has the release file or the network files of a distribution by SUSE."""
+    for member in all_files(site.inputs):
+        name = base_name(member.path or member.name)
+        if name == "os-release" and _SUSE_RELEASE.search(read_text(member)):
+            return True
+        if name.startswith("ifcfg-") and _SUSE_SETTING.search(read_text(member)):
+            return True
+    return False
 
 
 def path_in_tree(member: Member) -> str:

@@ -23,6 +23,7 @@ from multicast_harness._internal.ingest.draft.redaction import redact_draft
 from multicast_harness._internal.ingest.draft.reimport.yaml_edit import paths_at
 from multicast_harness._internal.ingest.draft.repair import fit_to_scenario, locate, remove_invalid_values
 from multicast_harness._internal.ingest.draft.text import scenario_text
+from multicast_harness._internal.ingest.ha_status import read_ha_status
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.scenario.source import Data
@@ -62,6 +63,9 @@ def draft_site(
         section = specified_fencing(site)
         policy = site.options.fencing if section else ""
         drafted = replace(drafted, fencing=policy, specified_fencing=section, assumptions=guesses)
+    if drafted.fencing == "proxmox":
+        nodes = [node.name for node in drafted.nodes]
+        drafted = replace(drafted, armed_nodes=read_ha_status(site.inputs, nodes).armed_nodes(nodes))
     unknown = (file.assumption for file in site.unknown)
     assumptions = (*drafted.assumptions, *unknown, *assumptions)
     return replace(drafted, assumptions=assumptions, remarks=(*site.notes, *drafted.remarks))

@@ -150,7 +150,7 @@ def test_full_stop_completes_each_service_on_all_nodes(tmp_path, step, last):
     found = step_instructions(perform_all(parser_for(tmp_path, PROXMOX), step)[0])
 
     lines = ["systemctl stop pve-ha-lrm", "systemctl stop pve-ha-crm", last]
-    assert [(block.devices, block.lines) for block in found.commands] == [
+    assert [(block.devices, block.outline.after) for block in found.commands] == [
         (("n1", "n2", "n3"), (line,)) for line in lines
     ]
 
@@ -236,8 +236,7 @@ def test_nodes_join_and_leave_with_pvecm(tmp_path):
     assert commands(leave.commands, "pvecm") == [("n1", "pvecm delnode n4")]
     assert commands(leave.commands, "systemctl") == [("n4", "systemctl mask corosync")]
     for found in (join, leave):
-        assert commands([block for block in found.commands if block.is_tested], "pvecm") == []
-        assert all(block.is_tested for block in found.checks)
+        assert all(block.is_tested for block in (*found.commands, *found.checks))
 
 
 def test_firewall_stops_while_its_own_file_is_repaired(tmp_path):

@@ -200,6 +200,8 @@ class Draft:
     """The name of the cluster's fencing policy, or an empty string."""
     specified_fencing: Mapping[str, Any] | None = None
     """The ``fencing`` section for the policy that the user specified, or None if the policy is a guess."""
+    armed_nodes: tuple[str, ...] | None = None
+    """The nodes of Proxmox VE whose watchdog the collected HA status shows as armed. None means all nodes."""
     needs_system_tool: bool = False
     """Whether a lab must run the installed corosync, because the built-in nodes would behave differently."""
     remarks: tuple[str, ...] = ()

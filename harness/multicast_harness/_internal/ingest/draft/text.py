@@ -266,7 +266,10 @@ def _traffic(draft: Draft) -> Iterator[str]:
         yield "    tool: system  # the firewalls would block the built-in quorum device, which uses UDP"
     if draft.message_size is not None:
         yield f"    size: {draft.message_size}  # messages that fill a packet test the MTUs on the path"
-    if draft.specified_fencing:
+    if draft.fencing == "proxmox" and draft.armed_nodes is not None:
+        section = _flow({"policy": draft.fencing, "nodes": draft.armed_nodes or "none"})
+        yield f"    fencing: {section}  # the HA services of the other nodes were idle"
+    elif draft.specified_fencing:
         yield f"    fencing: {_flow(draft.specified_fencing)}"
     elif draft.fencing:
         yield f"    fencing: {draft.fencing}  # guessed; the policies are proxmox, pacemaker and sbd"

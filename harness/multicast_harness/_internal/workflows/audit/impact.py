@@ -74,12 +74,21 @@ def describe(impact: Impact) -> str:
             subject = f"all {len(others)} running nodes" if is_all else phrases.listed(others, most=4)
             parts.append(f"{subject} {singular if len(others) == 1 else plural}")
             told.update(others)
+    if impact.idle_at_risk:
+        parts.append(describe_idle_nodes(impact))
     if impact.pause_s:
         delay = f", starting after {format_length(impact.began_s)}" if impact.began_s >= _LATE_S else ""
         parts.append(f"delivery pauses for {format_length(impact.pause_s)}{delay}")
     if parts:
         parts.append("the cluster recovers" if impact.recovers else "the cluster does not recover")
     return "; ".join(parts) or "no effect"
+
+
+def describe_idle_nodes(impact: Impact) -> str:
+    """Name the nodes that escape fencing only while they are idle, or return an empty string."""
+    if not impact.idle_at_risk:
+        return ""
+    return f"an HA guest on {phrases.listed(impact.idle_at_risk, most=4)} would cause fencing"
 
 
 def _problems(verdict: Verdict) -> tuple[str, ...]:
@@ -147,6 +156,7 @@ def measure_impact(
         at_risk=at_risk,
         fencing=assessment.summary if assessment.nodes else "",
         may_fence=_may_fence(history, cluster, survivors, from_s),
+        idle_at_risk=_idle_at_risk(history, cluster, survivors, from_s),
         split_brain=_has_split_brain(active | restarted),
         failed_links=failed_links,
         dead_links=tuple(sorted({item.link for item in dead})),
@@ -164,6 +174,18 @@ def _may_fence(history: History, cluster: PlanCorosync, survivors: tuple[str, ..
         if not {*outcome.fenced, *outcome.at_risk}.isdisjoint(survivors):
             return True
     return False
+
+
+def _idle_at_risk(
+    history: History, cluster: PlanCorosync, survivors: tuple[str, ...], from_s: float
+) -> tuple[str, ...]:
+    """Return the survivors without an armed watchdog that a failure could fence if they had one."""
+    policy = cluster.fencing
+    if policy is None or policy.nodes is None:
+        return ()
+    outcome = assess_cluster(history, replace(cluster, fencing=replace(policy, nodes=None)), since_s=from_s)
+    endangered = {*outcome.fenced, *outcome.at_risk}.difference(policy.nodes)
+    return tuple(node for node in survivors if node in endangered)
 
 
 def _separated(

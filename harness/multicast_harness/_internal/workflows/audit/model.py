@@ -145,6 +145,8 @@ class Impact:
     """A sentence that gives the margin of the node that is closest to being fenced."""
     may_fence: bool = False
     """Whether any of the fencing policies, with its default timers, may fence a survivor."""
+    idle_at_risk: tuple[str, ...] = ()
+    """The survivors that are safe from fencing only because they run no HA guests."""
     split_brain: bool = False
     failed_links: tuple[int, ...] = ()
     """The kronosnet links that went down between two survivors."""

@@ -17,7 +17,12 @@ from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.verdict import Claim, Context, can_hide_failure
 from multicast_harness._internal.workflows.audit import coverage, reproduction
 from multicast_harness._internal.workflows.audit.failures import Inventory, pairs_of
-from multicast_harness._internal.workflows.audit.impact import Observation, describe, observe
+from multicast_harness._internal.workflows.audit.impact import (
+    Observation,
+    describe,
+    describe_idle_nodes,
+    observe,
+)
 from multicast_harness._internal.workflows.audit.model import AuditResult, Failure, Finding, Remedy, Trial
 from multicast_harness._internal.workflows.audit.remedies import Adviser, Candidate, remedy_change
 from multicast_harness._internal.workflows.audit.returns import returns_of
@@ -146,12 +151,14 @@ class _Audit:
         context = Context(Claim.AUDIT, uses_multicast=self._site.uses_multicast)
         doubts = (item.reason for item in own if can_hide_failure(item, context))
         severity = answer.impact.severity(self._max_pause_s)
+        # An idle node arms its watchdog as soon as an HA guest moves to it.
+        idle_doubt = "" if severity else describe_idle_nodes(answer.impact)
         return Trial(
             failure=failure,
             impact=answer.impact,
             severity=severity,
             ignored=coverage.deciding_settings(failure, self._common, self._inventory) if severity else (),
-            doubt=failure.doubt or next(doubts, ""),
+            doubt=failure.doubt or next(doubts, "") or idle_doubt,
         )
 
     def _record_assumptions(self, answer: Observation) -> list[Assumption]:
@@ -200,9 +207,8 @@ class _Audit:
             if not isinstance(answer, Observation) or answer.problems:
                 continue
             severity = answer.impact.severity(self._max_pause_s)
-            after = Trial(
-                failure=before.failure, impact=answer.impact, severity=severity, doubt=before.failure.doubt
-            )
+            doubt = before.failure.doubt or describe_idle_nodes(answer.impact)
+            after = Trial(failure=before.failure, impact=answer.impact, severity=severity, doubt=doubt)
             if verify(before.status, after.status) is Verification.VERIFIED:
                 group.remedy = candidate
                 group.fixed.append(before)

@@ -165,7 +165,7 @@ def _link_connections(connection: Connection, config: ClusterConfig, number: int
     )
     if not config.transport.needs_multicast or config.broadcast:
         return [unicast]
-    return [unicast, replace(unicast, group=_multicast_group(config))]
+    return [unicast, replace(unicast, group=multicast_group(config))]
 
 
 def _knet_connection(connection: Connection, config: ClusterConfig, number: int) -> Connection:
@@ -186,7 +186,7 @@ def knet_port(config: ClusterConfig, number: int) -> int:
     return _FIRST_PORT + number
 
 
-def _multicast_group(config: ClusterConfig) -> Address:
+def multicast_group(config: ClusterConfig) -> Address:
     """Return the group of the first ring, which the file may leave to be derived from the cluster's name."""
     derived = parse_address(config.rings[0].group) if config.rings else None
     return config.group or derived or group_of(config.name)

@@ -105,7 +105,21 @@ def derive_membership(
     membership = Membership(partitions=tuple(partitions), quorate=votes.quorate, fenced=(), votes=votes)
     if not state.setting.policy or not state.can_fence:
         return membership
-    return replace(membership, fenced=_fenced_nodes(membership, running, state.setting.policy))
+    fenced = {*_fenced_nodes(membership, running, state.setting.policy), *_without_peer(state, previous)}
+    fenced -= state.idle_nodes
+    return replace(membership, fenced=tuple(node for node in running if node in fenced))
+
+
+def _without_peer(state: SiteState, previous: Membership | None) -> list[str]:
+    """Return the node that diskless SBD resets because its only peer has stopped, although it has quorum.
+
+    With two_node, SBD does not distinguish a clean stop from a failure (sbd-cluster.c).
+    """
+    if state.setting.policy != "sbd" or previous is None or len(state.running) != 1:
+        return []
+    ((node, config),) = state.running.items()
+    had_peer = any(node in members and len(members) > 1 for members in previous.partitions)
+    return [node] if config.two_node and had_peer else []
 
 
 def _fenced_nodes(membership: Membership, running: Sequence[str], policy: str) -> tuple[str, ...]:

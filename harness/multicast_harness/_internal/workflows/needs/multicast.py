@@ -7,15 +7,18 @@ from its start for an hour, as in ``check-change``, so that all membership and q
 from __future__ import annotations
 
 import json
+import sys
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from ipaddress import IPv4Network, IPv6Network
+from itertools import pairwise
 from typing import NamedTuple
 
 from multicast_harness._internal.analysis.explanation.trace import explain
 from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import Queried
 from multicast_harness._internal.analysis.verdicts.assumptions import Selector
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.runner.predict import Prediction, predict
@@ -23,14 +26,17 @@ from multicast_harness._internal.engine.runner.sensitivity import unknown_of, ve
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.ingest.draft.site_network.hosts import OwnAddress
 from multicast_harness._internal.ingest.draft.site_network.wiring import STAND_IN
+from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.devices import FirewallCommand
+from multicast_harness._internal.plan.types.expected import ExpectQueries, Origin
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario import profiles
 from multicast_harness._internal.scenario.profiles import Profile
 from multicast_harness._internal.scenario.profiles.alternatives import alternatives, with_values
 from multicast_harness._internal.site.cluster import ClusterConfig
+from multicast_harness._internal.workflows.needs.catalogue import multicast_group
 from multicast_harness._internal.workflows.needs.delivery import (
     Connection,
     ConnectionOutcome,
@@ -94,6 +100,14 @@ class _SubnetResult:
     filters: Mapping[str, MembershipFilter]
 
 
+class ReceivedQueries(NamedTuple):
+    """The general IGMP queries that reach an interface after the election, and their longest gap."""
+
+    interface: str
+    sources: frozenset[str]
+    interval_s: float
+
+
 class MulticastDelivery:
     """The multicast delivery between the nodes of one state. Each subnet is simulated on demand."""
 
@@ -127,6 +141,26 @@ class MulticastDelivery:
         if result is None or not result.unfiltered.losses:
             return None
         return _deciding_default(result.trial)
+
+    def received_queries(self, node: str) -> ReceivedQueries | None:
+        """Return the queries that a node certainly receives from another device, or None."""
+        state = self._state
+        config, host = state.running.get(node), state.hosts.get(node)
+        if config is None or host is None or host.configuration is None:
+            return None
+        address = next(iter(link_addresses(config, node).values()), None)
+        if address is None or address.version != 4:
+            return None
+        group = multicast_group(config)
+        result = self._result(Connection(sender=node, receiver=node, destination=address, group=group))
+        if result is None or node in result.filters or result.unfiltered.error:
+            return None
+        queries = _late_queries(result.trial).get(node, ())
+        sources = frozenset(query.source for query in queries)
+        if len(queries) < 2 or str(address) in sources:
+            return None
+        interval_s = max(later.at_s - earlier.at_s for earlier, later in pairwise(queries))
+        return ReceivedQueries(result.members[node].interface, sources, interval_s)
 
     def _previous_query_interval_s(self, connection: Connection) -> float | None:
         """Return the query interval in the previous state, or None unless the connection worked there."""
@@ -266,6 +300,31 @@ def _simulate(trial: _Trial) -> _Delivery:
         return _Delivery(error=str(prediction.outcome.error))
     # An explanation is slow, and a loss that only the firewalls cause needs none.
     return _summarise(plan, prediction, explains_losses=not trial.firewalls)
+
+
+@lru_cache(maxsize=32)
+def _late_queries(trial: _Trial) -> dict[str, list[Queried]]:
+    """Return the general IGMP queries that each host receives in the second half of a simulated hour."""
+    plan = _plan(trial)
+    # A host records its queries only for an expectation, so the plan gets one that always holds.
+    recording = ExpectQueries(
+        where=Origin(file=plan.file, line=0, text=""),
+        hosts=trial.members,
+        from_s=0.0,
+        until_s=HOUR_S,
+        count=(0, sys.maxsize),
+        dialect=Dialect.IGMP,
+    )
+    prediction = predict(replace(plan, expectations=(recording,)))
+    if prediction.outcome.interrupted:
+        raise KeyboardInterrupt
+    queries: dict[str, list[Queried]] = {}
+    for record in prediction.records:
+        if not isinstance(record, Queried) or record.protocol != Dialect.IGMP.value:
+            continue
+        if not record.group and record.at_s >= HOUR_S / 2:
+            queries.setdefault(record.host, []).append(record)
+    return queries
 
 
 @lru_cache(maxsize=8)

@@ -14,6 +14,7 @@ from multicast_harness._internal.ingest.draft.site_network.builder import SiteLa
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host, Uplink
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.ingest.draft.site_network.wiring import STAND_IN, Cable, Card, SwitchLink
+from multicast_harness._internal.ingest.ha_status import HaStatus
 from multicast_harness._internal.ingest.node_firewalls import (
     FirewallFiles,
     NodeFirewall,
@@ -77,8 +78,12 @@ class RolloutSetting:
     vlans: frozenset[int]
     policy: str
     is_proxmox: bool
-    has_pacemaker: bool = False
-    """Whether the user has confirmed that the cluster runs Pacemaker. A guessed policy does not show it."""
+    has_pcs: bool = False
+    """Whether the user has confirmed that the cluster runs Pacemaker, on a distribution that uses pcs."""
+    ha_status: HaStatus = field(default_factory=HaStatus)
+    """The collected status of Proxmox VE's HA services, which holds at the start of the rollout."""
+    temporary_nodes: frozenset[str] = frozenset()
+    """The nodes that only OLD or only NEW lists, and that therefore leave in the rollout or its rollback."""
     direct_cables: Mapping[Card, Card] = field(default_factory=dict)
     """The far end of each card that is cabled directly to another host."""
     flows: Sequence[NamedFlow] = ()
@@ -122,6 +127,8 @@ class SiteState:
     unfiltered: frozenset[str] = frozenset()
     """The nodes on which the firewall of Proxmox VE is stopped."""
     off: frozenset[str] = frozenset()
+    restarting: frozenset[str] = frozenset()
+    """The devices in ``off`` that return by themselves, possibly sooner than the rollout assumes."""
     is_armed: bool = True
     outage: Outage = field(default_factory=Outage)
     previous: SiteState | None = field(default=None, repr=False)
@@ -138,6 +145,16 @@ class SiteState:
     def can_fence(self) -> bool:
         """Whether a node without quorum can be reset. SBD's watchdog ignores ``stonith-enabled``."""
         return self.is_armed or self.setting.policy == "sbd"
+
+    @property
+    def idle_nodes(self) -> frozenset[str]:
+        """The nodes without an armed watchdog. There are none once a node has left, because guests move."""
+        state = self
+        while state.previous is not None:
+            state = state.previous
+            if not state.members.issubset(state.running) or not state.is_armed:
+                return frozenset()
+        return self.setting.ha_status.idle_nodes if self.members.issubset(self.running) else frozenset()
 
     def resolved_file(self, node: str) -> ClusterConfig:
         """Return a node's corosync.conf, with the ring names resolved by the node's own /etc/hosts."""

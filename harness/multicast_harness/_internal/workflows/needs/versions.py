@@ -20,7 +20,8 @@ from multicast_harness._internal.ingest.draft.site_network.meshes import find_di
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.ingest.draft.site_network.wiring import Cable, Card, SwitchLink, Wiring
 from multicast_harness._internal.ingest.edited_archives import has_edited_front_end
-from multicast_harness._internal.ingest.host_files import find_host_files
+from multicast_harness._internal.ingest.ha_status import HaStatus, read_ha_status
+from multicast_harness._internal.ingest.host_files import find_host_files, is_suse
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.node_firewalls import FirewallFiles, SiteFirewalls
 from multicast_harness._internal.net.wire.membership import Address
@@ -157,6 +158,7 @@ class _Resolver:
         if self._old_cluster.program is Program.CMAN and not is_proxmox:
             ignored |= {"api"}  # Such a cluster does not need pcsd.
 
+        old_nodes, new_nodes = cluster_nodes(self._old_cluster), cluster_nodes(self._clusters[_NEW])
         last_wiring = versions[-1].wiring
         links = last_wiring.switch_links()
         hosts_and_cables = [(version.hosts, version.wiring.cables) for version in versions]
@@ -167,7 +169,9 @@ class _Resolver:
             mlag_peers=last_wiring.mlag_peers,
             policy=policy,
             is_proxmox=is_proxmox,
-            has_pacemaker=fencing in {"pacemaker", "sbd"},
+            has_pcs=fencing in {"pacemaker", "sbd"} and not is_suse(self._old_site),
+            ha_status=read_ha_status(self._old_site.inputs, self._nodes) if is_proxmox else HaStatus(),
+            temporary_nodes=frozenset(old_nodes.keys() ^ new_nodes.keys()),
             direct_cables=find_direct_cables(hosts_and_cables),
             flows=self._resolved_flows(),
             ceph_nodes=self._ceph_nodes([version.hosts for version in versions]),

@@ -383,7 +383,10 @@ def _differences_from_site(rollout: Rollout, slots: Sequence[Slot], why_derived:
     if policy and why_derived:
         yield f"fencing is derived from documented timers, because {why_derived}"
     elif policy == "proxmox":
-        yield "a stand-in with the timers of Proxmox VE feeds the watchdog, as if every node ran HA services"
+        armed = "as if every node ran HA services"
+        if rollout.parser.old.idle_nodes:
+            armed = "except on the idle nodes, unless a step stops a node"
+        yield f"a stand-in with the timers of Proxmox VE feeds the watchdog, {armed}"
     if has_quorum_device:
         yield "the quorum device runs without TLS, so its certificates are assumed to be installed"
     if StepAction.NETWORK in actions or StepAction.FIREWALL in actions:

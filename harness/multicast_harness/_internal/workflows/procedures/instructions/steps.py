@@ -13,6 +13,7 @@ from multicast_harness._internal.workflows.procedures.instructions.cluster impor
     health_blocks,
     health_checks,
     with_firewall_stopped,
+    with_write_waits,
 )
 from multicast_harness._internal.workflows.procedures.instructions.console import with_console_notes
 from multicast_harness._internal.workflows.procedures.instructions.firewalls import firewall_instructions
@@ -22,7 +23,14 @@ from multicast_harness._internal.workflows.procedures.instructions.model import 
     Instructions,
     Outline,
 )
+from multicast_harness._internal.workflows.procedures.instructions.multicast_checks import multicast_checks
 from multicast_harness._internal.workflows.procedures.instructions.networks import network_instructions
+from multicast_harness._internal.workflows.procedures.instructions.path_checks import (
+    interrupted_cards,
+    member_checks,
+    member_guards,
+    path_checks,
+)
 from multicast_harness._internal.workflows.procedures.instructions.switches import switch_instructions
 from multicast_harness._internal.workflows.procedures.ordering.assessments import assessment_of
 from multicast_harness._internal.workflows.procedures.ordering.steps import (
@@ -36,8 +44,9 @@ _Writer = Callable[[StepTransition], Instructions]
 _CONNECTIVITY_ACTIONS = (StepAction.SWITCH, StepAction.NETWORK, StepAction.CABLES, StepAction.FIREWALL)
 _FUNCTION = re.compile(r"(?P<name>\w+)\(\) \{ .* \}")
 """Matches the definition of a shell function on one line."""
+_GUARD_NOTE = "The step interrupts a link, so continue only if these tests of the other links succeed."
 _UNTESTED = re.compile(
-    r"\b(?:pvecm (?:add|delnode|qdevice)|pcs cluster node clear|crm_node|corosync-qdevice-net-certutil"
+    r"\b(?:pcs cluster node clear|crm_node|corosync-qdevice-net-certutil"
     r"|cman_tool|fence_tool|service (?:cman|rgmanager)|ceph --connect-timeout|ovs-(?:vsctl|appctl)"
     r"|systemctl [\w -]+ keepalived|scp -rp)\b"
 )
@@ -53,11 +62,12 @@ def step_instructions(transition: StepTransition, working: frozenset[str] = froz
     for write, part in _split_by_writer(transition):
         numbered_part = replace(part, undo_version=transition.undo_version)
         instructions = instructions.then(write(numbered_part))
-    instructions = with_firewall_stopped(transition, instructions)
+    instructions = with_firewall_stopped(transition, with_write_waits(instructions))
+    instructions = _with_path_tests(transition, instructions)
 
     commands = _merged(instructions.commands)
     undo = _merged([*instructions.undo, *_recovery_wait(transition)])
-    checks = _merged([*instructions.checks, *health_checks(transition, working)])
+    checks = _merged([*instructions.checks, *_cluster_checks(transition, working)])
 
     before, after = transition.before, transition.after
     partial_states = list(_partial_states(transition))
@@ -69,6 +79,34 @@ def step_instructions(transition: StepTransition, working: frozenset[str] = froz
         checks=_as_pasted(_joined_checks(checks)),
         undo=_as_pasted(undo_with_notes),
     )
+
+
+def _with_path_tests(transition: StepTransition, instructions: Instructions) -> Instructions:
+    """Add the guards for the redundancy on which a step depends, and the checks of the paths it creates."""
+    if transition.is_impossible:
+        return instructions
+    return replace(
+        instructions,
+        commands=(*_redundancy_guards(transition), *instructions.commands),
+        checks=(*instructions.checks, *member_checks(transition), *path_checks(transition)),
+    )
+
+
+def _redundancy_guards(transition: StepTransition) -> list[CommandBlock]:
+    """Return the blocks that test the other links before a step interrupts a link of a working cluster."""
+    before = transition.before
+    if not transition.after.running or not interrupted_cards(transition):
+        return []
+    if not assessment_of(before).membership.is_whole:
+        return []
+    guards = member_guards(transition)
+    if before.previous is None:  # Otherwise, the checks of the previous step have tested corosync's links.
+        guards += health_blocks(before)
+    return [replace(block, notes=(_GUARD_NOTE,)) for block in _joined_checks(_merged(guards))]
+
+
+def _cluster_checks(transition: StepTransition, working: frozenset[str]) -> list[CommandBlock]:
+    return [*health_checks(transition, working), *multicast_checks(transition, working)]
 
 
 def _recovery_wait(transition: StepTransition) -> list[CommandBlock]:

@@ -12,6 +12,7 @@ from enum import Enum, auto
 from functools import cached_property, lru_cache
 
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
+from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
 from multicast_harness._internal.site.cluster import Program
 from multicast_harness._internal.site.host_files import HostFile
 from multicast_harness._internal.workflows.needs.state import SiteState
@@ -44,6 +45,7 @@ _REAPPLIED = re.compile(
     r"|(?:IPADDR|PREFIX|NETMASK|GATEWAY|DNS)\d*|DOMAIN|DEFROUTE|BOOTPROTO|ZONE|ONBOOT) ?=.*"
 )
 """Matches the lines of keyfiles and ifcfg files that NetworkManager is known to change in place."""
+_CMAN_VERSION = 1
 _RENDERER = re.compile(r"renderer: ['\"]?NetworkManager")
 
 
@@ -92,14 +94,20 @@ def usual_tool(path: str) -> NetworkTool | None:
 
 def decide_restarts(old: Host, new: Host, state: SiteState) -> Restarts:
     """Return the way in which a host of a site gets from one version to another."""
-    return _decide(old, new, state.setting.is_proxmox, state.config.program)
+    # A new corosync.conf does not upgrade the hosts, so the start of the rollout shows their release.
+    start = state
+    while start.previous is not None:
+        start = start.previous
+    is_cman = start.config.program is Program.CMAN
+    major_version = _CMAN_VERSION if is_cman else start.config.major_version
+    return _decide(old, new, state.setting.is_proxmox, major_version)
 
 
 @lru_cache(maxsize=256)
-def _decide(old: Host, new: Host, is_proxmox: bool, program: Program) -> Restarts:
+def _decide(old: Host, new: Host, is_proxmox: bool, corosync_version: int) -> Restarts:
     """Return the restarts. Each tool has its own rules for the interfaces that it takes down."""
     change = NetworkChange(before=old, after=new)
-    files = _compare_files(change, is_proxmox=is_proxmox, is_old_system=program is Program.CMAN)
+    files = _compare_files(change, is_proxmox=is_proxmox, corosync_version=corosync_version)
     tools = files.tools
     certain = change.recreated | change.restarted_bonds
     possible: set[str] = set()
@@ -140,7 +148,7 @@ class _ChangedFiles:
     not_reapplied: set[str] = field(default_factory=set)
 
 
-def _compare_files(change: NetworkChange, *, is_proxmox: bool, is_old_system: bool) -> _ChangedFiles:
+def _compare_files(change: NetworkChange, *, is_proxmox: bool, corosync_version: int) -> _ChangedFiles:
     """Return the tools and the interfaces of the network files that are added, removed or edited."""
     old_files = {file.path: file for file in change.before.files}
     new_files = {file.path: file for file in change.after.files}
@@ -153,7 +161,7 @@ def _compare_files(change: NetworkChange, *, is_proxmox: bool, is_old_system: bo
         is_in_both_versions = old_file is not None and new_file is not None
         if is_in_both_versions and old_lines == new_lines:
             continue
-        changed.tools.add(_tool(path, change, is_proxmox=is_proxmox, is_old_system=is_old_system))
+        changed.tools.add(_tool(path, change, is_proxmox=is_proxmox, corosync_version=corosync_version))
         if new_file is None:
             continue
         changed.edited.add(new_file.interface)
@@ -179,17 +187,18 @@ def _significant_lines(file: HostFile | None) -> list[str]:
     return lines
 
 
-def _tool(path: str, change: NetworkChange, *, is_proxmox: bool, is_old_system: bool) -> NetworkTool:
+def _tool(path: str, change: NetworkChange, *, is_proxmox: bool, corosync_version: int) -> NetworkTool:
     """Return the tool that reads a file, where several tools use the same path."""
     tool = usual_tool(path)
     assert tool is not None
-    may_be_ifupdown2 = tool is NetworkTool.IFUPDOWN and not is_old_system
+    # The releases with an older corosync do not install ifupdown2, and ifup exists with either package.
+    may_be_ifupdown2 = tool is NetworkTool.IFUPDOWN and corosync_version >= CURRENT_VERSION
     if may_be_ifupdown2 and _has_ifupdown2(change, is_proxmox=is_proxmox):
         return NetworkTool.IFUPDOWN2
     if "/network-scripts/" in path:
         # Any interface outside NetworkManager shows that the host has the network scripts.
         has_unmanaged_interface = change.before.device.unmanaged or change.after.device.unmanaged
-        if is_old_system or has_unmanaged_interface:
+        if corosync_version == _CMAN_VERSION or has_unmanaged_interface:
             return NetworkTool.NETWORK_SCRIPTS
     return tool
 

@@ -51,11 +51,25 @@ def predict_harm(
         effects = [clause for clause in (after.membership.problem, after.membership.consequence) if clause]
         return Harm(effect="; ".join(effects), cause=after.cause)
     return (
-        _restart_harm(transition, before.membership, excused)
+        _reset_harm(transition, before.membership)
+        or _restart_harm(transition, before.membership, excused)
         or _transient_harm(transition, before.membership, excused)
         or predict_lost_group(transition)
         or predict_pause_harm(transition, outsiders)
     )
+
+
+def _reset_harm(transition: StepTransition, before: Membership) -> Harm | None:
+    """Describe the harm if SBD resets a node that keeps its quorum."""
+    for state in (transition.interim, transition.after):
+        if state is None or state.setting.policy != "sbd":
+            continue
+        membership = assessment_of(state).membership
+        for node in membership.fenced:
+            if node in membership.quorate and node not in before.fenced:
+                cause = "with two_node, diskless SBD treats the loss of the only peer as a loss of quorum"
+                return Harm(effect=f"{node} resets itself", cause=cause)
+    return None
 
 
 def _restart_harm(transition: StepTransition, before: Membership, excused: frozenset[str]) -> Harm | None:

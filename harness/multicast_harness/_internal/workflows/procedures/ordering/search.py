@@ -40,6 +40,8 @@ from multicast_harness._internal.workflows.procedures.ordering.syntax import (
 
 _BASE_TRIALS, _TRIALS_PER_NODE = 200, 40
 """The limit on the groups of steps that one search evaluates."""
+_HOSTS = "HOST..."
+"""The place of the host names in the words of a step."""
 _Words = tuple[str, ...]
 _Unit = tuple[_Words | RolloutStep, ...]
 """Steps that follow each other without any other step in between."""
@@ -243,6 +245,8 @@ class OrderSearch:
         yield from self._new_path_units(state, switches_in_parts)
         for node in _leaving_nodes(state, self._goal.config):
             yield _single_step("stop", "corosync", "on", node)
+        if not is_complete:
+            yield from self._repair_units(state, switches)
         yield from self._host_units(state, switches_in_parts, is_complete=is_complete)
         yield from self._shared_file_units(state, is_complete=is_complete)
         yield from self._corosync_units(state, is_complete=is_complete)
@@ -272,6 +276,30 @@ class OrderSearch:
             return
         if not assessment_of(state).membership.is_whole:
             yield _single_step(*all_firewalls)
+
+    def _repair_units(self, state: SiteState, switches: Sequence[str]) -> Iterator[_Unit]:
+        """Yield one step for all nodes that have no quorum, so that an outage includes only one wait."""
+        if self._stops_nodes:
+            return
+        hosts_by_part: dict[_Words, list[str]] = {}
+        repaired = set()
+        for node in assessment_of(state).membership.without_quorum:
+            # The files in /etc/pve have their own common step.
+            if node not in self._goal.state.hosts or proxmox.host_file_differs(state, self._goal.state, node):
+                continue
+            steps = self._host_steps(state, node, switches, is_complete=False)
+            for words in (*steps.ports, *steps.network, *steps.firewall):
+                position = words.index(node, 1)
+                hosts_by_part.setdefault((*words[:position], _HOSTS, *words[position + 1 :]), []).append(node)
+                repaired.add(node)
+        if len(repaired) < 2:
+            return
+        step: list[str] = []
+        for pattern, hosts in hosts_by_part.items():
+            position = pattern.index(_HOSTS)
+            in_site_order = sorted(hosts, key=state.setting.nodes.index)
+            step += ("+", *pattern[:position], *in_site_order, *pattern[position + 1 :])
+        yield _single_step(*step[1:])
 
     def _host_units(self, state: SiteState, switches: Sequence[str], *, is_complete: bool) -> Iterator[_Unit]:
         """Yield the units that change one host each, together with its ports on ``switches``."""

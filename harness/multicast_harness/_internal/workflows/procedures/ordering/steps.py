@@ -117,7 +117,10 @@ def _with_history(transition: StepTransition) -> StepTransition:
     step, before = transition.step, transition.before
     is_device_restart = bool(step.hold_s and step.devices(StepAction.POWER_OFF))
     lasts_s = step.hold_s if is_device_restart else None
-    after = replace(transition.after, lasts_s=lasts_s)
+    restarting_devices = before.restarting & transition.after.off
+    if is_device_restart:
+        restarting_devices |= set(step.devices(StepAction.POWER_OFF))
+    after = replace(transition.after, lasts_s=lasts_s, restarting=restarting_devices)
 
     # Quorum depends on the history, so a state without the restarting nodes precedes the result.
     previous = before

@@ -4,9 +4,16 @@ from multicast_harness._internal.workflows.procedures.instructions.cluster.check
     health_blocks,
     health_checks,
 )
+from multicast_harness._internal.workflows.procedures.instructions.cluster.shared_file import with_write_waits
 from multicast_harness._internal.workflows.procedures.instructions.cluster.writer import (
     cluster_instructions,
     with_firewall_stopped,
 )
 
-__all__ = ["cluster_instructions", "health_blocks", "health_checks", "with_firewall_stopped"]
+__all__ = [
+    "cluster_instructions",
+    "health_blocks",
+    "health_checks",
+    "with_firewall_stopped",
+    "with_write_waits",
+]

@@ -7,12 +7,12 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from itertools import combinations
 from weakref import WeakKeyDictionary
 
 from multicast_harness._internal.site.cluster import ClusterConfig, Program, Transport
 from multicast_harness._internal.site.corosync_keys import Trait, has_trait, split_key
-from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.needs.membership import Membership, derive_membership
@@ -25,7 +25,6 @@ from multicast_harness._internal.workflows.procedures.instructions.model import 
 from multicast_harness._internal.workflows.procedures.ordering.assessments import (
     assessment_of,
     is_link_need,
-    link_needs,
 )
 from multicast_harness._internal.workflows.procedures.ordering.steps import StepAction, StepTransition
 
@@ -33,6 +32,8 @@ WAIT_S = 60
 LONG_WAIT_S = 300
 """The time for a node to boot, or for the switches to learn the multicast groups again."""
 _VERSION_KEY = "totem.config_version"
+_IS_DISCONNECTED = 'grep -Eq "disconnected|connected: *0"'
+_CONNECTED = (Health.HEALTHY, Health.DEGRADED)
 _FAULTLESS_MEMBERSHIPS: WeakKeyDictionary[SiteState, Membership] = WeakKeyDictionary()
 """The results of ``_membership_without_faults``, because each depends on that of the previous state."""
 
@@ -52,43 +53,32 @@ def await_block(nodes: Sequence[str], conditions: Sequence[str], limit_s: int = 
     return CommandBlock(devices=tuple(nodes), lines=await_lines(conditions, limit_s), outline=ONLY_WAITS)
 
 
+def recovery_limit_s(transition: StepTransition) -> int:
+    """Return the time within which the cluster must have recovered from a step."""
+    uses_multicast = any(config.transport.needs_multicast for config in transition.after.running.values())
+    repairs_multicast = uses_multicast and not assessment_of(transition.before).membership.is_whole
+    is_slow = repairs_multicast or bool(transition.step.devices(StepAction.POWER_ON))
+    return LONG_WAIT_S if is_slow else WAIT_S
+
+
 def health_checks(transition: StepTransition, working: frozenset[str]) -> list[CommandBlock]:
     """Return the checks of the quorum, the votes and the links that follow every step."""
-    step, after = transition.step, transition.after
-    uses_multicast = any(config.transport.needs_multicast for config in after.running.values())
-    repairs_multicast = uses_multicast and not assessment_of(transition.before).membership.is_whole
-    is_slow = repairs_multicast or bool(step.devices(StepAction.POWER_ON))
-
-    notes: tuple[str, ...] = ()
-    going_down = [name for name in step.devices(StepAction.POWER_OFF) if name in after.setting.nodes]
-    is_restart = after.lasts_s is not None
-    if going_down and is_restart:
-        notes = (f"This check succeeds only while corosync is down on {join_names(going_down)}.",)
-    limit_s = LONG_WAIT_S if is_slow else WAIT_S
-    return health_blocks(after, limit_s, notes, working)
+    return health_blocks(transition.after, recovery_limit_s(transition), working)
 
 
 def health_blocks(
-    state: SiteState,
-    limit_s: int = WAIT_S,
-    notes: tuple[str, ...] = (),
-    working: frozenset[str] = frozenset(),
+    state: SiteState, limit_s: int = WAIT_S, working: frozenset[str] = frozenset()
 ) -> list[CommandBlock]:
     """Return the blocks that wait until each running node has at least the expected quorum, votes and links.
 
     ``working`` names the nodes that a lab has shown to form one membership with quorum.
     """
     assessment = assessment_of(state)
-    link_conditions = []
-    if _are_all_links_up(assessment):
-        link_conditions.append('! corosync-cfgtool -s | grep -Eq "disconnected|connected: *0"')
+    link_conditions = _link_conditions(assessment)
     blocks = []
     for votes_condition, nodes in _nodes_by_votes_condition(assessment, working).items():
         in_site_order = sorted(nodes, key=state.setting.nodes.index)
-        lines = await_lines([votes_condition, *link_conditions], limit_s)
-        blocks.append(
-            CommandBlock(devices=tuple(in_site_order), lines=lines, notes=notes, outline=ONLY_WAITS)
-        )
+        blocks.append(await_block(in_site_order, [votes_condition, *link_conditions], limit_s))
     return blocks
 
 
@@ -98,12 +88,20 @@ def _nodes_by_votes_condition(assessment: Assessment, working: frozenset[str]) -
     if working > worst.quorate:  # The lab has shown a better state than the model predicts.
         pairs = list(combinations(working, 2))
         worst = derive_membership(state, pairs, assessment.nodes_with_device(), previous=worst)
-    best = _membership_without_faults(state)
+    best = _membership_without_faults(_after_restarts(state))
     nodes_by_condition: dict[str, list[str]] = {}
     for node in worst.votes.counts:
         condition = _votes_condition(node, state.running[node], worst, best)
         nodes_by_condition.setdefault(condition, []).append(node)
     return nodes_by_condition
+
+
+def _after_restarts(state: SiteState) -> SiteState:
+    """Return the state in which the rebooting nodes are back, because they may be so at any time."""
+    returning = {node: config for node, config in state.files.items() if node in state.restarting}
+    if not returning:
+        return state
+    return replace(state, running={**state.running, **returning}, previous=state)
 
 
 def _membership_without_faults(state: SiteState) -> Membership:
@@ -154,22 +152,29 @@ def _any_of(values: Sequence[object]) -> str:
     return f"({pattern})" if len(values) > 1 else pattern
 
 
-def _are_all_links_up(assessment: Assessment) -> bool:
-    """Return whether all listed nodes run kronosnet with the same links, and all links are healthy."""
-    running = assessment.state.running
-    for config in running.values():
-        lists_running_nodes = cluster_nodes(config).keys() == running.keys()
-        if config.transport is not Transport.KNET or not lists_running_nodes:
-            return False
-    node_lists = {config.nodes for config in running.values()}
-    share_node_list = len(node_lists) == 1
-    if not share_node_list or not assessment.membership.is_whole:
-        return False
-    # The state of a link that the user ignores is unknown.
-    if any(is_link_need(name) for name in assessment.state.setting.ignored):
-        return False
-    links = link_needs(assessment.needs)
-    return all(link.health is Health.HEALTHY for link in links)
+def _link_conditions(assessment: Assessment) -> list[str]:
+    """Return the conditions that each healthy kronosnet link connects all running nodes."""
+    state = assessment.state
+    configs = list(state.running.values())
+    share_node_list = len({config.nodes for config in configs}) == 1
+    is_knet = all(config.transport is Transport.KNET for config in configs)
+    if not share_node_list or not is_knet or not assessment.membership.is_whole:
+        return []
+    # The state of a link that the user ignores is unknown, and the catalogue omits it.
+    links = [need for need in assessment.catalogue if need.link is not None]
+    healthy = [need.link for need in links if assessment.needs[need.name].health in _CONNECTED]
+    ignores_link = any(is_link_need(name) for name in state.setting.ignored)
+    entries = cluster_nodes(configs[0])
+    if entries.keys() == state.running.keys() and len(healthy) == len(links) and not ignores_link:
+        return [f"! corosync-cfgtool -s | {_IS_DISCONNECTED}"]
+    node_ids = [entry.node_id for node, entry in entries.items() if node in state.running]
+    if not all(node_ids) or (len(links) < 2 and not ignores_link):  # The votes show a single link.
+        return []
+    conditions = []
+    for number in healthy:
+        rows = f'sed -n "/^LINK ID {number}/,/^LINK/p" | grep -E "node(id)?:? +{_any_of(node_ids)}:"'
+        conditions.append(f"! corosync-cfgtool -s | {rows} | {_IS_DISCONNECTED}")
+    return conditions
 
 
 def has_version(config: ClusterConfig, version: int) -> str:

@@ -13,6 +13,8 @@ from multicast_harness._internal.workflows.procedures.ordering.assessments impor
 
 _HAS_PACEMAKER = "[ -e /var/lib/pacemaker/cib/cib.xml ]"
 _HAS_RGMANAGER = "[ -x /etc/init.d/rgmanager ]"
+_NEW_PROPERTY = "crm_attribute --name fencing-enabled"
+"""Pacemaker 3.0.2 ignores stonith-enabled if this property is set."""
 _DEVICE = "corosync-qdevice"
 _PROXMOX_UNITS = ("pve-ha-lrm", "pve-ha-crm")
 """The HA services in the order in which they stop. An LRM keeps its watchdog until a CRM has answered it."""
@@ -35,7 +37,7 @@ class Stack(Enum):
             return cls.CMAN
         if state.setting.is_proxmox:
             return cls.PROXMOX
-        return cls.PCS if state.setting.has_pacemaker else cls.SYSTEMD
+        return cls.PCS if state.setting.has_pcs else cls.SYSTEMD
 
 
 def _only_if(condition: str, command: str) -> str:
@@ -239,7 +241,7 @@ def fencing_blocks(state: SiteState, earlier: SiteState) -> list[CommandBlock]:
         return []
     stack = Stack.of(state)
     if stack in {Stack.PCS, Stack.SYSTEMD}:
-        return [CommandBlock(devices=(_quorate_node(state),), lines=(_stonith_command(state),))]
+        return [CommandBlock(devices=(_quorate_node(state),), lines=_stonith_commands(state))]
     nodes = list(state.running)
     if stack is Stack.PROXMOX:  # The watchdog is armed only while the HA services run.
         commands = _manager_starts(state) if state.is_armed else _manager_stops(earlier)
@@ -250,12 +252,13 @@ def fencing_blocks(state: SiteState, earlier: SiteState) -> list[CommandBlock]:
     return _in_phases(nodes, [*_manager_stops(earlier), "fence_tool leave"])
 
 
-def _stonith_command(state: SiteState) -> str:
-    """Return the command that enables or disables the fencing of Pacemaker, so that it is as in state."""
+def _stonith_commands(state: SiteState) -> tuple[str, str]:
+    """Return the commands that enable or disable the fencing of Pacemaker, so that it is as in state."""
     enabled = "true" if state.is_armed else "false"
+    new_name = _only_if(f"{_NEW_PROPERTY} --query >/dev/null 2>&1", f"{_NEW_PROPERTY} --update {enabled}")
     if Stack.of(state) is Stack.PCS:
-        return f"pcs property set stonith-enabled={enabled}"
-    return _only_if(_HAS_PACEMAKER, f"crm_attribute --name stonith-enabled --update {enabled}")
+        return f"pcs property set stonith-enabled={enabled}", new_name
+    return _only_if(_HAS_PACEMAKER, f"crm_attribute --name stonith-enabled --update {enabled}"), new_name
 
 
 def fencing_conditions(state: SiteState) -> list[str]:
@@ -263,7 +266,8 @@ def fencing_conditions(state: SiteState) -> list[str]:
     if Stack.of(state) in {Stack.PROXMOX, Stack.CMAN}:
         return started_conditions(state)
     enabled = "true" if state.is_armed else "false"
-    query = f"crm_attribute --name stonith-enabled --query --quiet | grep -qx {enabled}"
+    queries = f"{_NEW_PROPERTY} -Gq 2>/dev/null || crm_attribute --name stonith-enabled -Gq"
+    query = f"{{ {queries}; }} | grep -qx {enabled}"
     if Stack.of(state) is Stack.PCS:
         return [query]
     return [_only_if(_HAS_PACEMAKER, query)]

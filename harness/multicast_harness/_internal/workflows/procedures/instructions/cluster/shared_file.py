@@ -5,7 +5,7 @@ Because pvecm reformats the file, the user's own text is installed after each of
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.scenario.cluster_config.editing import file_text, with_version
@@ -18,19 +18,60 @@ from multicast_harness._internal.workflows.needs.state import (
     is_same_config,
 )
 from multicast_harness._internal.workflows.procedures.instructions import files
-from multicast_harness._internal.workflows.procedures.instructions.cluster import local_files, services
+from multicast_harness._internal.workflows.procedures.instructions.cluster import (
+    guests,
+    local_files,
+    services,
+)
 from multicast_harness._internal.workflows.procedures.instructions.cluster.checks import (
     await_block,
+    await_lines,
     health_blocks,
 )
 from multicast_harness._internal.workflows.procedures.instructions.files import FileChange, quote
-from multicast_harness._internal.workflows.procedures.instructions.model import CommandBlock, Instructions
+from multicast_harness._internal.workflows.procedures.instructions.model import (
+    ONLY_WAITS,
+    CommandBlock,
+    Instructions,
+    Outline,
+)
 from multicast_harness._internal.workflows.procedures.ordering import proxmox
 from multicast_harness._internal.workflows.procedures.ordering.steps import StepTransition
 
+_MOUNT_POINT = "/etc/pve/"
+_IS_WRITABLE = "true 2>/dev/null >/etc/pve/mcast-write-test && rm -f /etc/pve/mcast-write-test"
+"""Only a write shows the state, because "test -w" always succeeds for root."""
+
+
+def with_write_waits(instructions: Instructions) -> Instructions:
+    """Make each block that writes to /etc/pve wait for it, because pmxcfs regains quorum after corosync."""
+    paths = []
+    for block in instructions.commands:
+        paths += [file.path for file in block.files if file.path.startswith(_MOUNT_POINT)]
+    if not paths:
+        return instructions
+    return replace(
+        instructions,
+        commands=tuple(_with_write_wait(block, paths) for block in instructions.commands),
+        undo=tuple(_with_write_wait(block, paths) for block in instructions.undo),
+    )
+
+
+def _with_write_wait(block: CommandBlock, paths: Sequence[str]) -> CommandBlock:
+    """Add the wait to a block if it changes one of some paths."""
+    if block.files:
+        is_writer = any(file.path in paths for file in block.files)
+    else:  # A block that restores a backup has no files.
+        text = "\n".join(block.lines)
+        is_writer = block.outline != ONLY_WAITS and any(path in text for path in paths)
+    if not is_writer:
+        return block
+    outline = block.outline or Outline(after=block.lines)
+    return replace(block, lines=(*await_lines([_IS_WRITABLE]), *block.lines), outline=outline)
+
 
 def _shared_path(config: ClusterConfig) -> str:
-    return f"/etc/pve/{config.file_name}"
+    return f"{_MOUNT_POINT}{config.file_name}"
 
 
 def distribute_instructions(transition: StepTransition) -> Instructions:
@@ -150,6 +191,7 @@ def _tool_lines(edits: proxmox.ToolEdits, old: ClusterConfig, new: ClusterConfig
         lines.append("pvecm qdevice remove")
     for node in edits.leaving:
         listed_name = cluster_nodes(old)[node].name or node
+        lines += guests.no_guest_lines(listed_name)  # pvecm does not object to guests.
         lines.append(f"pvecm delnode {quote(listed_name)}")
     if edits.adds_device and new.quorum.device is not None:
         # pvecm rejects a quorum device for an odd number of nodes, unless it is forced.

@@ -7,10 +7,11 @@ from dataclasses import replace
 
 from multicast_harness._internal.scenario.cluster_config.editing import with_version
 from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.text import join_names
-from multicast_harness._internal.workflows.needs.state import SiteState
+from multicast_harness._internal.workflows.needs.state import SiteState, is_same_config
 from multicast_harness._internal.workflows.procedures.instructions.cluster import (
+    guests,
     local_files,
+    power,
     services,
     shared_file,
 )
@@ -26,7 +27,6 @@ from multicast_harness._internal.workflows.procedures.instructions.cluster.check
 )
 from multicast_harness._internal.workflows.procedures.instructions.model import (
     CommandBlock,
-    CommandKind,
     Instructions,
     Outline,
 )
@@ -92,8 +92,9 @@ def _stop(part: StepTransition) -> Instructions:
     stopped = step.devices(StepAction.STOP)
     switched_off = step.devices(StepAction.POWER_OFF)
     is_restart = after.lasts_s is not None
-    commands = services.stop_blocks(before, stopped)
-    commands += _power_off_blocks(before, switched_off, restarts=is_restart)
+    commands = guests.leaving_guards(before, stopped if is_restart else [*stopped, *switched_off])
+    commands += services.stop_blocks(before, stopped)
+    commands += power.power_off_blocks(before, switched_off, restarts=is_restart)
 
     still_powered = [node for node in stopped if node not in after.off]
     checks = [await_block([node], services.stopped_conditions(after)) for node in still_powered]
@@ -104,10 +105,17 @@ def _stop_undo(part: StepTransition) -> list[CommandBlock]:
     """Return the blocks that turn the devices on again, and start corosync with its earlier settings."""
     before, after = part.before, part.after
     switched_off = part.step.devices(StepAction.POWER_OFF)
-    blocks = _power_on_blocks(before, switched_off, restarts=False)
+    blocks = power.power_on_blocks(before, switched_off, earlier=after)
 
     no_longer_running = [node for node in before.running if node not in after.running]
-    starts = services.start_blocks(before, no_longer_running, earlier=after)
+    # A node that boots loads its current file, so it needs a restart to get other settings.
+    booting = [node for node in no_longer_running if node in switched_off]
+    with_other_file = [
+        node for node in booting if not is_same_config(after.files[node], before.running[node])
+    ]
+    others = [node for node in no_longer_running if node not in with_other_file]
+    starts = services.start_blocks(before, others, earlier=after)
+    starts += [services.restart_block(before, node, earlier=after) for node in with_other_file]
     blocks += local_files.with_earlier_files(part, _earlier_configs(part, no_longer_running), starts)
     limit_s = LONG_WAIT_S if switched_off else WAIT_S
     blocks += health_blocks(before, limit_s)
@@ -119,8 +127,7 @@ def _start(part: StepTransition) -> Instructions:
     before, after, step = part.before, part.after, part.step
     nodes = step.devices(StepAction.START, StepAction.RESTART)
     switched_on = step.devices(StepAction.POWER_ON)
-    is_restart = before.lasts_s is not None
-    commands = _power_on_blocks(after, switched_on, restarts=is_restart)
+    commands = power.power_on_blocks(after, switched_on, earlier=before)
     if any(proxmox.must_join(before, node) for node in nodes):
         commands += _join_blocks(part)
     else:
@@ -131,8 +138,11 @@ def _start(part: StepTransition) -> Instructions:
 
     already_powered = [node for node in nodes if node not in switched_on]
     undo = services.stop_blocks(after, already_powered)
-    undo += _power_off_blocks(after, switched_on, restarts=False)
-    return Instructions(commands=tuple(commands), checks=_started_checks(part, nodes), undo=tuple(undo))
+    # The end of a restart needs no undo, because the device had power before the restart.
+    were_switched_off = [name for name in switched_on if name not in before.restarting]
+    undo += power.power_off_blocks(after, were_switched_off, restarts=False)
+    checks = (*power.reboot_checks(before, switched_on), *_started_checks(part, nodes))
+    return Instructions(commands=tuple(commands), checks=checks, undo=tuple(undo))
 
 
 def _join_blocks(part: StepTransition) -> list[CommandBlock]:
@@ -220,41 +230,6 @@ def _started_checks(
         conditions += services.started_conditions(part.after)
         checks.append(await_block([node], conditions))
     return tuple(checks)
-
-
-def _power_off_blocks(state: SiteState, devices: Sequence[str], *, restarts: bool) -> list[CommandBlock]:
-    """Return the commands that shut down or reboot the nodes, and a manual action for the other devices."""
-    nodes = [name for name in devices if name in state.setting.nodes]
-    command = "reboot" if restarts else "poweroff"
-    if services.Stack.of(state) is not services.Stack.CMAN:
-        command = f"systemctl {command}"
-    blocks = services.shutdown_blocks(state, nodes, command)
-    if blocks and state.setting.is_proxmox:
-        note = "This stops the guests, so first migrate those that must keep running."
-        blocks[0] = replace(blocks[0], notes=(note, *blocks[0].notes))
-    others = [name for name in devices if name not in nodes]
-    if others:
-        verb = "Restart" if restarts else "Switch off"
-        line = f"{verb} {join_names(others)}."
-        blocks.append(CommandBlock(devices=tuple(others), lines=(line,), kind=CommandKind.MANUAL))
-    return blocks
-
-
-def _power_on_blocks(state: SiteState, devices: Sequence[str], *, restarts: bool) -> list[CommandBlock]:
-    """Return the blocks that bring some devices back, so that their HA services are as in state."""
-    if not devices:
-        return []
-    names = join_names(devices)
-    line = f"Wait for the restart of {names}." if restarts else f"Switch on {names}, and wait for the boot."
-    blocks = [CommandBlock(devices=tuple(devices), lines=(line,), kind=CommandKind.MANUAL)]
-    nodes = tuple(name for name in devices if name in state.running)
-    # The HA services of Proxmox VE start at boot.
-    must_stop_ha = not state.is_armed and services.Stack.of(state) is services.Stack.PROXMOX
-    if nodes and must_stop_ha:
-        blocks.append(
-            CommandBlock(devices=nodes, lines=("systemctl stop pve-ha-lrm", "systemctl stop pve-ha-crm"))
-        )
-    return blocks
 
 
 def with_firewall_stopped(transition: StepTransition, instructions: Instructions) -> Instructions:

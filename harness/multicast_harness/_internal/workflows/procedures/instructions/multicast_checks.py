@@ -1,0 +1,120 @@
+"""The checks that a cluster's multicast works. A stalled ring keeps its votes, so these checks use packets.
+
+Corosync has no tool that sends a message without a side effect, and many hosts lack omping and tcpdump. The
+checks therefore use Python, which the package managers and cluster tools need, in any version from 2.6.
+"""
+
+from __future__ import annotations
+
+import math
+from dataclasses import replace
+
+from multicast_harness._internal.workflows.needs.multicast import MulticastDelivery, ReceivedQueries
+from multicast_harness._internal.workflows.procedures.instructions.cluster.checks import (
+    WAIT_S,
+    await_block,
+    recovery_limit_s,
+)
+from multicast_harness._internal.workflows.procedures.instructions.files import quote
+from multicast_harness._internal.workflows.procedures.instructions.model import ONLY_WAITS, CommandBlock
+from multicast_harness._internal.workflows.procedures.ordering.assessments import assessment_of
+from multicast_harness._internal.workflows.procedures.ordering.steps import StepAction, StepTransition
+
+_PYTHON = '"$(command -v python3 || command -v python2 || echo /usr/libexec/platform-python)"'
+_ATTEMPT_S = 4
+_JOIN_GROUP = (
+    'import ctypes as c, os, struct; cpg = c.CDLL("libcpg.so.4"); handle = c.c_uint64(); '
+    "done = c.CFUNCTYPE(None)(lambda: os._exit(0)); "
+    "cpg.cpg_initialize(c.byref(handle), (type(done) * 2)(done, done)); "
+    'cpg.cpg_join(handle, struct.pack("I128s", 5, b"mcast")) == 1 and cpg.cpg_dispatch(handle, 1); '
+    "os._exit(1)"
+)
+"""Joins an unused process group, and succeeds when corosync has delivered the multicast that announces it."""
+_RECEIVE_QUERY = (
+    "import socket as s, sys; igmp = s.socket(s.AF_INET, s.SOCK_RAW, 2); "
+    'igmp.setsockopt(s.SOL_SOCKET, 25, sys.argv[1].encode() + b"\\0"); '
+    "packets = iter(lambda: igmp.recvfrom(1500), None); "
+    'print("query from " + next(source for p, (source, _) in packets '
+    'if p[16:20] == s.inet_aton("224.0.0.1") and source not in sys.argv[2:]))'
+)
+"""Prints the source of the next general query that passes the firewall. Option 25 is SO_BINDTODEVICE."""
+_DELIVERS = f"ring_delivers() {{ timeout {_ATTEMPT_S} {_PYTHON} -c '{_JOIN_GROUP}'; }}"
+_AWAIT_QUERY = (
+    f"await_query() {{ limit=$1; shift; timeout $limit {_PYTHON} -c '{_RECEIVE_QUERY}' \"$@\" || "
+    '{ echo "FAILED: the expected querier sent no IGMP query to $1 within $limit s" >&2; false; }; }'
+)
+_QUERY_MARGIN_S = 10
+_LOCAL_ACTIONS = {StepAction.COPY, StepAction.ARM, StepAction.DISARM, StepAction.SERVICES}
+"""The operations that affect neither the network nor a running corosync."""
+_HOST_ACTIONS = (StepAction.NETWORK, StepAction.CABLES, StepAction.FIREWALL)
+_SITE_ACTIONS = (StepAction.SWITCH, StepAction.SHARED_FIREWALL, StepAction.POWER_ON)
+_DELIVERY_NOTE = (
+    "ring_delivers sends a message through corosync. Do not run it before the waiting time has elapsed, "
+    "because the switches remember a multicast group for several minutes."
+)
+_REPEAT_NOTE = "Run this last. It fails if this node has missed a message from the checks of the other nodes."
+
+
+def multicast_checks(transition: StepTransition, working: frozenset[str]) -> list[CommandBlock]:
+    """Return the checks of the querier and of the delivery.
+
+    ``working`` names the nodes that a lab has shown to form one membership with quorum after the step.
+    """
+    after = transition.after
+    actions = {operation.action for operation in transition.step.operations}
+    is_local = bool(actions) and actions <= _LOCAL_ACTIONS
+    # A restart may end at any time, so its checks follow the next step.
+    if is_local or after.restarting:
+        return []
+    expected = working or assessment_of(after).membership.quorate
+    nodes = [node for node in after.running if node in expected]
+    if len(nodes) < 2 or not all(after.running[node].transport.needs_multicast for node in nodes):
+        return []
+    return [*_querier_checks(transition, nodes), *_delivery_checks(transition, nodes)]
+
+
+def _delivery_checks(transition: StepTransition, nodes: list[str]) -> list[CommandBlock]:
+    """Return the blocks in which each node sends a message.
+
+    Corosync delivers messages in order, so a node that has missed one cannot deliver its own next message.
+    """
+    attempts = recovery_limit_s(transition) // (_ATTEMPT_S + 1)
+    first_round = await_block(nodes, ["ring_delivers"], attempts)
+    repetition = await_block(nodes[:1], ["ring_delivers"], WAIT_S // (_ATTEMPT_S + 1))
+    return [
+        replace(first_round, lines=(_DELIVERS, *first_round.lines), notes=(_DELIVERY_NOTE,)),
+        replace(repetition, lines=(_DELIVERS, *repetition.lines), notes=(_REPEAT_NOTE,)),
+    ]
+
+
+def _querier_checks(transition: StepTransition, nodes: list[str]) -> list[CommandBlock]:
+    """Return the checks for the nodes that a step gives a querier, or another one than before.
+
+    Each check can take a whole query interval, so one node stands for those that the step does not change.
+    """
+    step = transition.step
+    if not step.devices(*_HOST_ACTIONS, *_SITE_ACTIONS):
+        return []
+    old_delivery, new_delivery = MulticastDelivery(transition.before), MulticastDelivery(transition.after)
+    changed_hosts = step.devices(*_HOST_ACTIONS)
+    blocks: list[CommandBlock] = []
+    for node in nodes:
+        if blocks and node not in changed_hosts:
+            continue
+        new = new_delivery.received_queries(node)
+        if new is None:
+            continue
+        old = old_delivery.received_queries(node)
+        if old is None or old.sources != new.sources:
+            blocks.append(_query_block(node, old, new))
+    return blocks
+
+
+def _query_block(node: str, old: ReceivedQueries | None, new: ReceivedQueries) -> CommandBlock:
+    """Return the block that waits for a query from any source except those that have lost the election."""
+    # The address that a switch selects is not always known, so the check does not require it.
+    replaced = sorted(old.sources - new.sources) if old else []
+    limit_s = math.ceil(new.interval_s) + _QUERY_MARGIN_S
+    call = " ".join(["await_query", str(limit_s), quote(new.interface), *replaced])
+    note = f"await_query waits up to {limit_s} s for an IGMP query, and prints the address of the querier."
+    return CommandBlock(devices=(node,), lines=(_AWAIT_QUERY, call), notes=(note,), outline=ONLY_WAITS)
