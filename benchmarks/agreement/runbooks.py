@@ -2,6 +2,7 @@
 
 python benchmarks/agreement/runbooks.py                                  all rollouts
 python benchmarks/agreement/runbooks.py --case 'catalyst-*' --results out
+python benchmarks/agreement/runbooks.py --case 'disturbed-*'             only the ineffective steps
 
 Each block of a passed runbook is pasted on one device after the other. A runbook is correct if
 
@@ -22,9 +23,14 @@ watchdog and pve-firewall; and the switches, which are Linux bridges without spa
 interpreter of the vendors' commands. Blocks are entered on a console, so the lab does not notice an
 interrupted SSH session.
 
-No case reboots a device, adds or removes a node, or runs Ceph.
+The cases named "disturbed-" make steps ineffective although their commands succeed. A check on a host must
+then stop the operator. When the disturbance has ended, the step is repeated, and all its checks must pass.
+These cases use the runbooks of "--no-lab".
 
-The exit code is 1 if a passed runbook is not correct.
+A reboot restarts only the cluster software, and a restart of a switch only takes the carrier from its ports.
+No case adds or removes a node, or runs Ceph.
+
+The exit code is 1 if a passed runbook is not correct, or if the checks miss a disturbance.
 """
 
 from __future__ import annotations
@@ -37,12 +43,13 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-from benchmarks.agreement.runbook_cases import follower
+from benchmarks.agreement.runbook_cases import disturbances, follower
 from benchmarks.agreement.runbook_cases.rollouts import ROLLOUTS, Rollout
 from benchmarks.agreement.runbook_cases.running import Outcome, Product, run_cases
 from benchmarks.agreement.runbook_lab import LabError, machine
 
 _OFFERED = " (the safe procedure that a failed rehearsal offers)"
+_DISTURBED = "disturbed-"
 
 
 def record_new(rollout: Rollout, folder: Path) -> dict[str, list[str]]:
@@ -75,7 +82,28 @@ def follow(rollout: Rollout, folder: Path, runbook: dict[str, Any], output: Path
     )
 
 
+def disturb(rollout: Rollout, folder: Path, runbook: dict[str, Any], output: Path) -> dict[str, list[str]]:
+    """Follow a runbook with its disturbances. Return those that a check has "stopped", and the "problems"."""
+    return machine.call(disturbances.follow, output, case_folder=folder, name=rollout.name, runbook=runbook)
+
+
+def _run_disturbed_case(name: str, product: Product, folder: Path) -> Outcome:
+    rollout = ROLLOUTS[name.removeprefix(_DISTURBED)]
+    rollout.write(folder)
+    output = folder / product.commit
+    arguments = ["../old", "../new", *rollout.layout.options, *rollout.options, "--no-lab"]
+    rehearsal = product.rehearse(arguments, output / "rehearsal.json")
+    if not rehearsal.get("runbook", {}).get("is_safe"):
+        return Outcome(name, "NOT CORRECT", [f"no safe runbook: {rehearsal['verdict']}"])
+    result = disturb(rollout, folder, rehearsal["runbook"], output / "lab")
+    total = len(disturbances.DISTURBANCES[rollout.name])
+    summary = f"a host's check stopped {len(result['stopped'])} of {total}: {'; '.join(result['stopped'])}"
+    return Outcome(name, summary, result["problems"])
+
+
 def _run_case(name: str, product: Product, folder: Path) -> Outcome:
+    if name.startswith(_DISTURBED):
+        return _run_disturbed_case(name, product, folder)
     rollout = ROLLOUTS[name]
     rollout.write(folder)
     output = folder / product.commit
@@ -95,7 +123,10 @@ def _run_case(name: str, product: Product, folder: Path) -> Outcome:
 
 def main() -> int:
     """Run the selected rollouts, and return the exit code."""
-    outcomes = run_cases(__doc__, ROLLOUTS, _run_case)
+    names = [*ROLLOUTS, *(_DISTURBED + name for name in disturbances.DISTURBANCES)]
+    all_outcomes = run_cases(__doc__, names, _run_case)
+    disturbed = [outcome for outcome in all_outcomes if outcome.name.startswith(_DISTURBED)]
+    outcomes = [outcome for outcome in all_outcomes if outcome not in disturbed]
     followed = [outcome for outcome in outcomes if outcome.problems is not None]
     layouts = {ROLLOUTS[outcome.name].layout.name for outcome in followed}
     correct = sum(outcome.is_success for outcome in followed)
@@ -103,7 +134,9 @@ def main() -> int:
     print(f"\nfollowed: {len(followed)} of {len(outcomes)} rollouts in {len(layouts)} layouts")
     print(f"passed runbooks: {len(followed) - offered}; offered procedures: {offered}")
     print(f"correct runbooks: {correct} of {len(followed)}")
-    return int(not followed or correct < len(followed))
+    detected = sum(outcome.is_success for outcome in disturbed)
+    print(f"disturbed rollouts without a miss or a false alarm: {detected} of {len(disturbed)}")
+    return int(not (followed or disturbed) or correct < len(followed) or detected < len(disturbed))
 
 
 if __name__ == "__main__":

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import time
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -19,6 +19,8 @@ Step = dict[str, Any]
 _PAUSE_S = 5
 """The time that the operator takes to move to the next device or block."""
 _FORMATION_S = 60
+_BOOT_S = 300
+_RESTART, _AWAIT_RESTART = "Restart ", "Wait for the restart of "
 
 
 class CommandFailedError(Exception):
@@ -35,7 +37,7 @@ class Follower:
         self.problems: list[str] = []
         self.is_broken = is_broken
         self._site = site
-        self._steps = [step for step in runbook["steps"] if not step["is_final_restart"]]
+        self.steps = [step for step in runbook["steps"] if not step["is_final_restart"]]
         self._save = runbook["save"]
         self._was_stopped = False
         site.incidents.clear()
@@ -44,29 +46,35 @@ class Follower:
         self.problems.append(f"{kind}: {text}")
         system.log(f"PROBLEM {self.problems[-1]}")
 
+    def follow_step(self, step: Step) -> None:
+        """Enter the commands of a step, and require that its checks pass after the waiting time."""
+        title = f"step {step['number']} ({step['step']})"
+        system.log(f"=== {title}")
+        self._perform(title, step["commands"], step["wait_s"], set(step["without_quorum"]))
+        for failure in self.failed_checks(step):
+            self.report("check fails", f"{title}: {failure}")
+        self._report_incidents(title)
+
     def roll_out(self) -> None:
-        for step in self._steps:
-            title = f"step {step['number']} ({step['step']})"
-            system.log(f"=== {title}")
-            if step["commands"] and next(self._failed_checks(step), None) is None:
-                self.report("check passes too early", title)
-            self._perform(title, step["commands"], step["wait_s"], set(step["without_quorum"]))
-            for failure in self._failed_checks(step):
-                self.report("check fails", f"{title}: {failure}")
-            self._report_incidents(title)
-        self._enter("save", self._save)
+        for step in self.steps:
+            # A restart may be over at any time, so its checks can pass before its commands.
+            is_restart = step["step"].startswith("power ")
+            if step["commands"] and not is_restart and next(self.failed_checks(step), None) is None:
+                self.report("check passes too early", f"step {step['number']} ({step['step']})")
+            self.follow_step(step)
+        self.enter("save", self._save)
         for name, switch in self._site.switches.items():
             if switch.interpreter.saved != switch.interpreter.running():
                 self.report("not saved", name)
 
     def undo(self) -> None:
-        for index, step in reversed(list(enumerate(self._steps))):
+        for index, step in reversed(list(enumerate(self.steps))):
             title = f"undo of step {step['number']} ({step['step']})"
             system.log(f"=== {title}")
             # The undo leads to the state after the previous step, which has its own promise.
             announced = {
                 node
-                for known in self._steps[max(index - 1, 0) : index + 1]
+                for known in self.steps[max(index - 1, 0) : index + 1]
                 for node in known["without_quorum"]
             }
             self._perform(title, step["undo"], step["wait_s"], announced)
@@ -78,12 +86,13 @@ class Follower:
         """Enter the blocks and wait. Only the ``announced`` nodes may be without quorum in the meantime."""
         since_s = time.monotonic()
         self._was_stopped = False
-        self._enter(title, blocks)
+        self.enter(title, blocks)
         time.sleep(wait_s)
         if self.is_broken:
             return
+        rebooted = {node.name for node in self._site.nodes if node.rebooted_s >= since_s}
         for node in self._site.nodes:
-            if node.name in announced:
+            if node.name in announced or node.name in rebooted:
                 continue
             # The nodes that a full stop reaches last cannot keep quorum.
             if not self._was_stopped and any(lost_s >= since_s for lost_s in node.quorum_losses):
@@ -91,10 +100,11 @@ class Follower:
             elif node.services.is_active("corosync") and not node.is_quorate:
                 self.report("no quorum", f"{title}: {node.name}")
 
-    def _enter(self, title: str, blocks: list[Block]) -> None:
+    def enter(self, title: str, blocks: list[Block]) -> None:
         for block in blocks:
             if block["kind"] == "manual":
-                raise CommandFailedError(f"{title}: the block is not a command: {' '.join(block['lines'])}")
+                self._act_by_hand(title, block)
+                continue
             for device in block["devices"]:
                 if device not in self._site.hosts | self._site.switches:
                     raise CommandFailedError(f'{title}: the site has no device "{device}"')
@@ -104,12 +114,26 @@ class Follower:
                 self._was_stopped |= not any(node.services.is_active("corosync") for node in self._site.nodes)
                 time.sleep(_PAUSE_S)
 
-    def _failed_checks(self, step: Step) -> Iterator[str]:
+    def _act_by_hand(self, title: str, block: Block) -> None:
+        """Restart a switch, or wait for the restart of a device. The lab has no other manual action."""
+        text = " ".join(block["lines"])
+        for name in block["devices"]:
+            if name in self._site.switches and text.startswith((_RESTART, _AWAIT_RESTART)):
+                self._site.switches[name].bridge.set_power(is_on=text.startswith(_AWAIT_RESTART))
+            elif name in self._site.hosts and text.startswith(_AWAIT_RESTART):
+                system.wait_until(lambda host=self._site.hosts[name]: not host.is_rebooting, _BOOT_S)
+            else:
+                raise CommandFailedError(f"{title}: the block is not a command: {text}")
+
+    def failed_checks(
+        self, step: Step, kinds: Collection[str] = ("shell", "switch"), prelude: str = ""
+    ) -> Iterator[str]:
+        """Run the checks of some kinds after the lines in ``prelude``, and describe each failure."""
         for block in step["check_commands"]:
-            if block["kind"] == "manual":
+            if block["kind"] not in kinds:
                 continue
             for device in block["devices"]:
-                result = self._site.paste(device, "\n".join(block["lines"]))
+                result = self._site.paste(device, prelude + "\n".join(block["lines"]))
                 shown = _as_read(result.output.splitlines())
                 missing = [line for line in _as_read(block["expected"]) if line not in shown]
                 present = [line for line in _as_read(block["unexpected"]) if line in shown]

@@ -132,6 +132,7 @@ _HOMELAB = (
         new=(_interface("eno2", "10.45.0.1<n>/24"), _second_link("192.168.44.1<n>", "10.45.0.1<n>"), _LINK_1),
     ),
     Rollout(layouts.HOMELAB, "token", new=(totem("token: 5000"),)),
+    Rollout(layouts.HOMELAB, "reboot", options=_steps("restart pve1", "restart corosync on pve2")),
     Rollout(layouts.HOMELAB, "wait-for-all", new=(quorum("wait_for_all: 1"),)),
     Rollout(
         layouts.HOMELAB,
@@ -323,6 +324,15 @@ _MULTICAST = (
     ),
     Rollout(
         layouts.NEXUS,
+        "querier-move",
+        new=(
+            replace("core.cfg", _NEXUS_QUERIER, ""),
+            insert_after("tor.cfg", "  name cluster\n", _NEXUS_QUERIER.replace("20.2", "20.3")),
+        ),
+        options=_steps("apply tor", "apply core"),
+    ),
+    Rollout(
+        layouts.NEXUS,
         "iptables",
         new=(remove("db<n>/etc/sysconfig/iptables"), append("db<n>/etc/sysconfig/iptables", IPTABLES)),
     ),
@@ -348,6 +358,7 @@ _QDEVICE = (
     ),
 )
 _OTHERS = (
+    Rollout(layouts.ARISTA, "switch-restarts", options=_steps("restart leaf1", "restart leaf2")),
     Rollout(
         layouts.ARISTA,
         "jumbo-frames",

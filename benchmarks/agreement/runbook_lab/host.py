@@ -13,6 +13,17 @@ from benchmarks.agreement.runbook_lab.node import Node
 from benchmarks.agreement.runbook_lab.stand_ins.systemd import Daemon, Script, ServiceManager, Unit
 
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
+CLUSTER_UNITS = (
+    "corosync",
+    "corosync-qdevice",
+    "pacemaker",
+    "pve-cluster",
+    "pve-firewall",
+    "pve-ha-crm",
+    "pve-ha-lrm",
+)
+_BOOT_S = 20
+"""Much shorter than a rehearsal assumes, so that a check cannot rely on the absence of the node."""
 _NETWORK_MANAGER_CONF = """[main]
 plugins=keyfile
 no-auto-default=*
@@ -41,11 +52,15 @@ class Host(Node):
 
     def __init__(self, name: str, files: Path) -> None:
         super().__init__(name)
-        self.services = ServiceManager(self)
+        self.services = ServiceManager(self, reboot=self._begin_reboot)
         self.is_quorate = False
         self.members: frozenset[int] = frozenset()
         self.quorum_losses: list[float] = []
         """The times at which a running corosync lost quorum."""
+        self.joined_s = 0.0
+        """The time at which the running corosync formed its first membership."""
+        self.is_rebooting = False
+        self.rebooted_s = -1.0
         self.membership_changes: list[float] = []
         self.on_membership: Callable[[], None] = lambda: None
         shutil.copytree(files / "etc", self.path("/etc"), dirs_exist_ok=True)
@@ -175,6 +190,19 @@ class Host(Node):
         )
         self.services.add(pacemaker)
 
+    def _begin_reboot(self) -> None:
+        self.is_rebooting, self.rebooted_s = True, time.monotonic()
+        system.start_thread(self._reboot)
+
+    def _reboot(self) -> None:
+        """Restart the cluster software with a new boot ID. The network keeps running."""
+        units = [unit for unit in self.services.units.values() if unit.name in CLUSTER_UNITS]
+        self.services.stop(*(unit.name for unit in units))
+        time.sleep(_BOOT_S)
+        self.renew_boot_id()
+        self.services.start(*(unit.name for unit in units if unit.is_enabled))
+        self.is_rebooting = False
+
     def _read_corosync_line(self, line: str) -> str | None:
         if _CAUSED_BY_THE_LAB.search(line):
             return None
@@ -187,6 +215,8 @@ class Host(Node):
                 self.quorum_losses.append(time.monotonic())
                 system.log(f"{self.name}: lost quorum")
         elif found := re.match(r"\[QUORUM\] Members\[\d+\]:(.*)", message):
+            if not self.members:
+                self.joined_s = time.monotonic()
             self.members = frozenset(map(int, found[1].split()))
             self.membership_changes.append(time.monotonic())
             system.log(f"{self.name}: members {sorted(self.members)}, quorate: {self.is_quorate}")

@@ -6,6 +6,7 @@ import hashlib
 import shutil
 import subprocess
 import time
+import uuid
 from pathlib import Path
 
 from benchmarks.agreement.runbook_lab import LabError, system
@@ -36,6 +37,7 @@ cd "$1"
 for folder in {private}; do mount --rbind $folder /$folder; done
 mount -t tmpfs -o mode=1777 tmpfs /dev/shm
 mount -t sysfs sysfs /sys
+mount --bind /run/boot-id /proc/sys/kernel/random/boot_id
 echo "$2" >/proc/sys/kernel/hostname
 ip link set lo up
 cd /
@@ -62,6 +64,10 @@ class Node:
         self.path("/var/run").symlink_to("/run")
         self.path("/var/lock").symlink_to("/run/lock")
         self._write_base_files()
+        self.renew_boot_id()
+
+    def renew_boot_id(self) -> None:
+        self.write("/run/boot-id", f"{uuid.uuid4()}\n")
 
     def _write_base_files(self) -> None:
         for name in _HOST_FILES:

@@ -13,7 +13,7 @@ import time
 from pathlib import Path
 
 from benchmarks.agreement.runbook_lab import LabError, certificates, corosync_conf, system
-from benchmarks.agreement.runbook_lab.host import Host
+from benchmarks.agreement.runbook_lab.host import CLUSTER_UNITS, Host
 from benchmarks.agreement.runbook_lab.stand_ins import programs
 from benchmarks.agreement.runbook_lab.stand_ins.high_availability import HighAvailability
 from benchmarks.agreement.runbook_lab.stand_ins.pmxcfs import ClusterFiles
@@ -28,16 +28,8 @@ from benchmarks.agreement.runbook_lab.system import Result
 PROXMOX, PACEMAKER, COROSYNC = "proxmox", "pacemaker", "corosync"
 """The cluster stacks."""
 _ADAPTER = re.compile(r"\b(?:eno|eth|em|enp\d+s\d+f|enp\d+s|ens\d+f)\d+\b")
+_GUEST_FILES = "*/etc/pve/nodes/*/qemu-server/*.conf"
 _MESH = ("ens1f0", "ens1f1")
-_CLUSTER_UNITS = (
-    "corosync",
-    "corosync-qdevice",
-    "pacemaker",
-    "pve-cluster",
-    "pve-firewall",
-    "pve-ha-crm",
-    "pve-ha-lrm",
-)
 _PACEMAKER_PROGRAMS = ("sbin/pacemakerd", "sbin/pcs", "sbin/crm_mon", "sbin/crm_attribute", "sbin/cibadmin")
 _LINK_UP_S = 8
 """The time for bonds to negotiate. The lab cannot wait for the links, because a site may be faulty."""
@@ -55,6 +47,8 @@ class Site:
         self.stack = stack
         self.incidents: list[str] = []
         """The watchdogs that have expired."""
+        self.far_ends: dict[tuple[str, str], tuple[str, str]] = {}
+        """The namespace and the device to which each adapter of a host is connected."""
         self.shared_files: list[ClusterFiles] = []
         stand_ins = ["bin/systemctl", "bin/udevadm"]
         if stack == PROXMOX:
@@ -90,6 +84,7 @@ class Site:
             contents["firewall/cluster.fw"] = (folder / "cluster.fw").read_bytes()
         for path in folder.glob("*/etc/pve/nodes/*/host.fw"):
             contents[f"nodes/{path.parent.name}/host.fw"] = path.read_bytes()
+        contents |= self._guests(folder)
         files = ClusterFiles(host, contents, self.shared_files)
         firewall = Firewall(name="pve-firewall", files=files, after=("pve-cluster",))
         host.services.add(firewall)
@@ -99,6 +94,14 @@ class Site:
             "ha-manager": HighAvailability(files, self.incidents).ha_manager,
             "pve-firewall": firewall.pve_firewall,
         }
+
+    def _guests(self, folder: Path) -> dict[str, bytes | None]:
+        """Return the files of the guests in /etc/pve. Unless the site has its own, each node gets a guest."""
+        paths = [f"nodes/{path.parts[-3]}/qemu-server/{path.name}" for path in folder.glob(_GUEST_FILES)]
+        if not paths:
+            paths = [f"nodes/{node.name}/qemu-server/{n}.conf" for n, node in enumerate(self.nodes, 101)]
+        folders = {f"nodes/{node.name}/qemu-server": None for node in self.nodes}
+        return folders | dict.fromkeys(paths, b"memory: 512\n")
 
     def _connect(self, hardware: list[Path]) -> None:
         cables = self._described_cables() if self.switches else []
@@ -116,6 +119,7 @@ class Site:
         for name, following in zip(ring, ring[1:] + ring[:1], strict=True):
             cables.append((name, _MESH[0], following, _MESH[1]))
 
+        self.far_ends = {(host, adapter): (peer, device) for host, adapter, peer, device in cables}
         line = "link add {1} netns {0} type veth peer name {3} netns {2}\n"
         system.require(["ip", "-batch", "-"], "".join(line.format(*cable) for cable in cables))
         # Without a queue, a veth device tells the sender that its peer has dropped a frame. Kronosnet would
@@ -151,7 +155,7 @@ class Site:
     def _start(self) -> None:
         """Start the enabled services. A failure is only logged, because the site may be faulty on purpose."""
         for host in self.hosts.values():
-            host.services.start(*(name for name in _enabled_units(host) if name not in _CLUSTER_UNITS))
+            host.services.start(*(name for name in _enabled_units(host) if name not in CLUSTER_UNITS))
         time.sleep(_LINK_UP_S)
         device = self.nodes[0].config["quorum"].get("device")
         if device and device["net"].get("tls", "on") != "off":
@@ -160,7 +164,7 @@ class Site:
                 raise LabError("the quorum device needs a host that is not a node")
             certificates.distribute(servers[0], self.nodes)
         for host in self.nodes:
-            host.services.start(*(name for name in _enabled_units(host) if name in _CLUSTER_UNITS))
+            host.services.start(*(name for name in _enabled_units(host) if name in CLUSTER_UNITS))
 
     def is_whole(self) -> bool:
         """Return whether all nodes form one membership with quorum."""

@@ -1,6 +1,7 @@
 """Stand-ins for Proxmox VE's HA services, their watchdog and ha-manager, which follow LRM.pm and CRM.pm.
 
-Every node is assumed to run an HA guest, so each LRM opens the watchdog as soon as it has quorum.
+All guests count as HA guests. Only the master and an LRM that has a guest open the watchdog. A stopped LRM
+leaves its guests frozen, and the guests never move.
 """
 
 from __future__ import annotations
@@ -10,7 +11,7 @@ from dataclasses import dataclass
 
 from benchmarks.agreement.runbook_lab import system
 from benchmarks.agreement.runbook_lab.stand_ins import reject
-from benchmarks.agreement.runbook_lab.stand_ins.pmxcfs import ClusterFiles
+from benchmarks.agreement.runbook_lab.stand_ins.pmxcfs import NOT_RUNNING, ClusterFiles
 from benchmarks.agreement.runbook_lab.stand_ins.systemd import Unit
 from benchmarks.agreement.runbook_lab.system import Result
 
@@ -41,6 +42,9 @@ class _Manager(Unit):
 
 
 class _LocalManager(_Manager):
+    def can_take_lock(self) -> bool:
+        return self.has_watchdog or bool(self.files.guests(self.files.host.name))
+
     def stop(self) -> None:
         # The unit has no stop timeout, and the LRM keeps its watchdog until a master has frozen its guests.
         while self.has_watchdog:
@@ -92,10 +96,16 @@ class HighAvailability:
     def ha_manager(self, arguments: list[str]) -> Result:
         if arguments != ["status"]:
             return reject("ha-manager", arguments)
+        if not self._files.is_mounted:
+            return NOT_RUNNING
         name = self._files.host.name
         lines = ["quorum OK" if self._files.is_writable else f"quorum No quorum on node '{name}'!"]
         lines += [f"master {crm.files.host.name} (active, {time.ctime()})" for crm in self._crm.masters()]
+        services = []
         for copy in self._files.partition():
-            state = "active" if copy.host.services.units["pve-ha-lrm"].has_watchdog else "restart mode"
-            lines.append(f"lrm {copy.host.name} ({state}, {time.ctime()})")
-        return Result(0, "\n".join(lines) + "\n")
+            node, manager = copy.host.name, copy.host.services.units["pve-ha-lrm"]
+            state = "active" if manager.has_watchdog else "idle"
+            lines.append(f"lrm {node} ({state if manager.is_active else 'restart mode'}, {time.ctime()})")
+            guest_state = "started" if manager.is_active else "freeze"
+            services += [f"service {guest} ({node}, {guest_state})" for guest in copy.guests(node)]
+        return Result(0, "\n".join([*lines, *services]) + "\n")

@@ -1,7 +1,8 @@
 """A stand-in for Proxmox VE's cluster file system, which follows pmxcfs.c and dcdb.c of pve-cluster.
 
 Each node has its own copy. A write needs quorum and reaches the members of the writer's partition. A node
-that joins a partition adopts its newest copy.
+that joins a partition adopts its newest copy. After a start of corosync, the copy stays read-only for the
+whole interval at which pmxcfs retries its connection.
 """
 
 from __future__ import annotations
@@ -19,6 +20,10 @@ from benchmarks.agreement.runbook_lab.stand_ins import fuse
 from benchmarks.agreement.runbook_lab.stand_ins.systemd import Unit
 from benchmarks.agreement.runbook_lab.system import Result
 
+_RETRY_S = 6
+NOT_RUNNING = Result(111, "ipcc_send_rec[1] failed: Connection refused\n")
+"""The result of the tools of Proxmox VE without pmxcfs."""
+
 
 class ClusterFiles:
     """A node's /etc/pve. ``files`` maps paths to contents, and folders to None."""
@@ -32,7 +37,7 @@ class ClusterFiles:
         self.is_mounted = False
         self._cluster = cluster
         cluster.append(self)
-        host.on_membership = self.synchronise
+        host.on_membership = lambda: system.start_thread(self._follow_membership)
         host.services.add(_Service(name="pve-cluster", wants=("corosync",), files=self))
         shutil.rmtree(host.path("/etc/pve"), ignore_errors=True)
         host.path("/etc/pve").mkdir()
@@ -40,7 +45,8 @@ class ClusterFiles:
 
     @property
     def is_connected(self) -> bool:
-        return self.is_mounted and bool(self.host.members)
+        has_retried = time.monotonic() >= self.host.joined_s + _RETRY_S
+        return self.is_mounted and bool(self.host.members) and has_retried
 
     @property
     def is_writable(self) -> bool:
@@ -60,6 +66,14 @@ class ClusterFiles:
     def mount(self) -> None:
         self.is_mounted = True
         self._update_local_config()
+        self.synchronise()
+
+    def guests(self, node: str) -> list[str]:
+        """Return the IDs of a node's guests."""
+        return [f"vm:{PurePath(name).stem}" for name in self.names(f"nodes/{node}/qemu-server")]
+
+    def _follow_membership(self) -> None:
+        time.sleep(max(0, self.host.joined_s + _RETRY_S - time.monotonic()))
         self.synchronise()
 
     def synchronise(self) -> None:

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from benchmarks.agreement.runbook_lab import certificates, corosync_conf
 from benchmarks.agreement.runbook_lab.host import Host
 from benchmarks.agreement.runbook_lab.stand_ins import reject
-from benchmarks.agreement.runbook_lab.stand_ins.pmxcfs import ClusterFiles
+from benchmarks.agreement.runbook_lab.stand_ins.pmxcfs import NOT_RUNNING, ClusterFiles
 from benchmarks.agreement.runbook_lab.system import Result
 
 _DIED = 255
@@ -23,6 +23,9 @@ class ClusterManager:
         self._hosts = hosts
 
     def pvecm(self, arguments: list[str]) -> Result:
+        return self._run(arguments) if self._files.is_mounted else NOT_RUNNING
+
+    def _run(self, arguments: list[str]) -> Result:
         match arguments:
             case ["status"]:
                 return self._status()

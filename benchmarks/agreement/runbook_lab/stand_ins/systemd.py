@@ -147,8 +147,11 @@ class Daemon(Script):
 class ServiceManager:
     """The units of a node, with the dependencies Requires=, Wants= and After=."""
 
-    def __init__(self, node: Node) -> None:
+    def __init__(self, node: Node, reboot: Callable[[], None]) -> None:
         self._node = node
+        self._reboot = reboot
+        self.ignored_verbs: set[str] = set()
+        """The commands of systemctl that succeed without an effect, during a disturbance."""
         self.units: dict[str, Unit] = {}
 
     def add(self, *units: Unit) -> None:
@@ -225,6 +228,11 @@ class ServiceManager:
         verb, *names = [word.removesuffix(".service") for word in arguments if not word.startswith("-")]
         if options - {"--quiet", "-q", "--now", "--no-block"}:
             return reject("systemctl", arguments)
+        if verb in self.ignored_verbs:
+            return Result(0)
+        if verb == "reboot":
+            self._reboot()
+            return Result(0)
         result = self._query(verb, names) or self._change(verb, names, is_now="--now" in options)
         if result is None:
             return reject("systemctl", arguments)

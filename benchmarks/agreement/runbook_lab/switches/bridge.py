@@ -49,6 +49,8 @@ class Bridge:
         self.name = name
         self._devices: dict[str, str] = {}
         self._applied = Settings()
+        self.is_querier_silent = False
+        self.stays_off = False
         system.require(["ip", "netns", "add", name])
         self._batch("ip", _SET_UP.splitlines())
         self._load_filters({})
@@ -57,6 +59,14 @@ class Bridge:
     def add_port(self, port: str) -> str:
         """Return the name that the caller must give to the device of a port."""
         return self._devices.setdefault(port, f"port{len(self._devices)}")
+
+    def set_power(self, *, is_on: bool) -> None:
+        """Take the carrier from all ports, or restore it. The switch keeps its settings and its tables."""
+        if is_on and self.stays_off:
+            return
+        ports = self._present(self._applied)
+        devices = [self._devices[name] for name, port in ports.items() if port.is_enabled]
+        self._batch("ip", [f"link set {device} {'up' if is_on else 'down'}" for device in devices])
 
     def _batch(self, program: str, lines: list[str]) -> None:
         if lines:
@@ -154,7 +164,7 @@ class Bridge:
         due_s: dict[int, float] = {}
         while True:
             time.sleep(2)
-            queriers = self._applied.queriers
+            queriers = {} if self.is_querier_silent else self._applied.queriers
             due_s = {vlan: due_s.get(vlan, 0) for vlan in queriers}
             for vlan, (source, interval_s) in queriers.items():
                 if time.monotonic() >= due_s[vlan]:
