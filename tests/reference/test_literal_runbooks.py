@@ -13,7 +13,7 @@ from benchmarks.agreement import runbooks
 from benchmarks.agreement.runbook_cases import layouts
 from benchmarks.agreement.runbook_cases.edits import append, insert_after, insert_before, remove, replace
 from benchmarks.agreement.runbook_cases.layouts import CONF
-from benchmarks.agreement.runbook_cases.rollouts import IPTABLES, NFTABLES, Rollout
+from benchmarks.agreement.runbook_cases.rollouts import IPTABLES, NFTABLES, ROLLOUTS, Rollout
 from benchmarks.agreement.runbook_lab import machine
 
 pytestmark = [pytest.mark.lab, pytest.mark.slow]
@@ -85,6 +85,14 @@ def test_pasted_runbook_leads_to_the_new_state_and_back(rollout, programs, tmp_p
     assert [program for program in programs if program not in commands] == []
 
     assert runbooks.follow(rollout, tmp_path, runbook, tmp_path / "lab") == []
+
+
+def test_host_check_stops_the_operator_if_the_new_querier_is_silent(tmp_path):
+    rollout = ROLLOUTS["nexus-missing-querier"]
+
+    result = runbooks.disturb(rollout, tmp_path, predict_runbook(rollout, tmp_path), tmp_path / "lab")
+
+    assert (len(result["stopped"]), result["problems"]) == (1, [])
 
 
 def test_follower_reports_a_runbook_that_breaks_its_promises(tmp_path):

@@ -169,7 +169,8 @@ def test_fencing_check_reads_the_property_that_pacemaker_uses(tmp_path):
     (block,) = found.checks
     tools = (
         "corosync-quorumtool() { echo Quorate: Yes x Highest expected: 3 Total votes: 3 x; }; "
-        "corosync-cfgtool() { :; }; crm_attribute() { case $2 in fencing-enabled) %s;; *) echo false;; esac; }"
+        "corosync-cfgtool() { :; }; "
+        "crm_attribute() { case $2 in fencing-enabled) %s;; *) echo false;; esac; }"
     )
 
     results = [succeeds([block], "n1", tools % answer) for answer in ("echo true", "echo false", "false")]

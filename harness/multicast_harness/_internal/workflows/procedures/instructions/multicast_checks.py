@@ -16,32 +16,45 @@ from multicast_harness._internal.workflows.procedures.instructions.cluster.check
     recovery_limit_s,
 )
 from multicast_harness._internal.workflows.procedures.instructions.files import quote
-from multicast_harness._internal.workflows.procedures.instructions.model import ONLY_WAITS, CommandBlock
+from multicast_harness._internal.workflows.procedures.instructions.model import (
+    ONLY_WAITS,
+    CommandBlock,
+    ShellFunction,
+)
+from multicast_harness._internal.workflows.procedures.instructions.shell import define
 from multicast_harness._internal.workflows.procedures.ordering.assessments import assessment_of
 from multicast_harness._internal.workflows.procedures.ordering.steps import StepAction, StepTransition
 
-_PYTHON = '"$(command -v python3 || command -v python2 || echo /usr/libexec/platform-python)"'
 _ATTEMPT_S = 4
-_JOIN_GROUP = (
-    'import ctypes as c, os, struct; cpg = c.CDLL("libcpg.so.4"); handle = c.c_uint64(); '
-    "done = c.CFUNCTYPE(None)(lambda: os._exit(0)); "
-    "cpg.cpg_initialize(c.byref(handle), (type(done) * 2)(done, done)); "
-    'cpg.cpg_join(handle, struct.pack("I128s", 5, b"mcast")) == 1 and cpg.cpg_dispatch(handle, 1); '
-    "os._exit(1)"
+_RUN_PYTHON = ShellFunction(
+    usage="run_python SECONDS PROGRAM [ARGUMENT...]: run a program in any Python, with a time limit.",
+    source="""run_python() { limit=$1; shift
+  python=$(command -v python3 || command -v python2 || echo /usr/libexec/platform-python)
+  timeout $limit "$python" -c "$@"; }""",
 )
-"""Joins an unused process group, and succeeds when corosync has delivered the multicast that announces it."""
-_RECEIVE_QUERY = (
-    "import socket as s, sys; igmp = s.socket(s.AF_INET, s.SOCK_RAW, 2); "
-    'igmp.setsockopt(s.SOL_SOCKET, 25, sys.argv[1].encode() + b"\\0"); '
-    "packets = iter(lambda: igmp.recvfrom(1500), None); "
-    'print("query from " + next(source for p, (source, _) in packets '
-    'if p[16:20] == s.inet_aton("224.0.0.1") and source not in sys.argv[2:]))'
+# Corosync announces the join in a multicast message, and calls back when it delivers that message.
+_RING_DELIVERS = ShellFunction(
+    usage="ring_delivers: join an unused process group, and fail unless corosync delivers the announcement.",
+    source=f"""ring_delivers() {{ run_python {_ATTEMPT_S} 'import ctypes, os, struct
+cpg, handle = ctypes.CDLL("libcpg.so.4"), ctypes.c_uint64()
+succeed = ctypes.CFUNCTYPE(None)(lambda: os._exit(0))
+cpg.cpg_initialize(ctypes.byref(handle), (type(succeed) * 2)(succeed, succeed))
+if cpg.cpg_join(handle, struct.pack("I128s", 5, b"mcast")) == 1: cpg.cpg_dispatch(handle, 1)
+os._exit(1)'; }}""",
+    calls=(_RUN_PYTHON,),
 )
-"""Prints the source of the next general query that passes the firewall. Option 25 is SO_BINDTODEVICE."""
-_DELIVERS = f"ring_delivers() {{ timeout {_ATTEMPT_S} {_PYTHON} -c '{_JOIN_GROUP}'; }}"
-_AWAIT_QUERY = (
-    f"await_query() {{ limit=$1; shift; timeout $limit {_PYTHON} -c '{_RECEIVE_QUERY}' \"$@\" || "
-    '{ echo "FAILED: the expected querier sent no IGMP query to $1 within $limit s" >&2; false; }; }'
+# A raw socket receives only the packets that pass the firewall. Option 25 is SO_BINDTODEVICE.
+_AWAIT_QUERY = ShellFunction(
+    usage="await_query SECONDS INTERFACE [ADDRESS...]: wait for a general IGMP query from any other address.",
+    source=r"""await_query() { seconds=$1; shift; run_python $seconds 'import socket, sys
+igmp = socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_IGMP)
+igmp.setsockopt(socket.SOL_SOCKET, 25, sys.argv[1].encode() + b"\0")
+while True:
+    packet, (source, _) = igmp.recvfrom(1500)
+    if packet[16:20] == socket.inet_aton("224.0.0.1") and source not in sys.argv[2:]: break
+print("query from " + source)' "$@" ||
+  { echo "FAILED: the expected querier sent no IGMP query to $1 within $seconds s" >&2; false; }; }""",
+    calls=(_RUN_PYTHON,),
 )
 _QUERY_MARGIN_S = 10
 _LOCAL_ACTIONS = {StepAction.COPY, StepAction.ARM, StepAction.DISARM, StepAction.SERVICES}
@@ -82,8 +95,8 @@ def _delivery_checks(transition: StepTransition, nodes: list[str]) -> list[Comma
     first_round = await_block(nodes, ["ring_delivers"], attempts)
     repetition = await_block(nodes[:1], ["ring_delivers"], WAIT_S // (_ATTEMPT_S + 1))
     return [
-        replace(first_round, lines=(_DELIVERS, *first_round.lines), notes=(_DELIVERY_NOTE,)),
-        replace(repetition, lines=(_DELIVERS, *repetition.lines), notes=(_REPEAT_NOTE,)),
+        replace(first_round, lines=(*define(_RING_DELIVERS), *first_round.lines), notes=(_DELIVERY_NOTE,)),
+        replace(repetition, lines=(*define(_RING_DELIVERS), *repetition.lines), notes=(_REPEAT_NOTE,)),
     ]
 
 
@@ -117,4 +130,5 @@ def _query_block(node: str, old: ReceivedQueries | None, new: ReceivedQueries) -
     limit_s = math.ceil(new.interval_s) + _QUERY_MARGIN_S
     call = " ".join(["await_query", str(limit_s), quote(new.interface), *replaced])
     note = f"await_query waits up to {limit_s} s for an IGMP query, and prints the address of the querier."
-    return CommandBlock(devices=(node,), lines=(_AWAIT_QUERY, call), notes=(note,), outline=ONLY_WAITS)
+    lines = (*define(_AWAIT_QUERY), call)
+    return CommandBlock(devices=(node,), lines=lines, notes=(note,), outline=ONLY_WAITS)
