@@ -16,7 +16,8 @@ from tests.recordings import extract
 pytestmark = pytest.mark.slow
 
 SCENARIO = """\
-title: Idle nodes
+scenario: Idle nodes
+source: this test
 network: {switches: {sw: {profile: class-d}}, nodes: {n: {count: 3, on: sw}}}
 traffic: {ring: {corosync: all, transport: knet, fencing: {policy: proxmox, nodes: [n1, n3]}}}
 """

@@ -186,8 +186,9 @@ class RehearsalScenario:
         """Return the fencing settings of the cluster's traffic entry."""
         sync_timeout_s = self._states[0].config.quorum.device_sync_timeout_s
         fencing = OneLine(fencing_section(self._setting.policy, sync_timeout_s))
-        # A node that is idle in the last state has been idle in all earlier ones.
-        if idle_nodes := self._states[-1].idle_nodes:
+        # A node that is idle after the last step has been idle throughout the rollout.
+        last_step = next(slot for slot in reversed(self.slots) if not slot.is_final_restart)
+        if idle_nodes := last_step.transition.after.idle_nodes:
             fencing["nodes"] = [node for node in self._setting.nodes if node not in idle_nodes] or "none"
         if self.fences:
             # A reset node stays off, because the later steps would not suit its initial state.

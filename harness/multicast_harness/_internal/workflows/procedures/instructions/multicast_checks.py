@@ -79,11 +79,14 @@ def multicast_checks(transition: StepTransition, working: frozenset[str]) -> lis
     # A restart may end at any time, so its checks follow the next step.
     if is_local or after.restarting:
         return []
-    expected = working or assessment_of(after).membership.quorate
-    nodes = [node for node in after.running if node in expected]
-    if len(nodes) < 2 or not all(after.running[node].transport.needs_multicast for node in nodes):
+    nodes = list(after.running)
+    if len(nodes) < 2 or not all(config.transport.needs_multicast for config in after.running.values()):
         return []
-    return [*_querier_checks(transition, nodes), *_delivery_checks(transition, nodes)]
+    blocks = _querier_checks(transition, nodes)
+    # The ring of a partly repaired cluster may still be unstable, which must not stop the repair.
+    if working.issuperset(nodes) or assessment_of(after).membership.is_whole:
+        blocks += _delivery_checks(transition, nodes)
+    return blocks
 
 
 def _delivery_checks(transition: StepTransition, nodes: list[str]) -> list[CommandBlock]:
