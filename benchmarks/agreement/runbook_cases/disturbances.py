@@ -50,8 +50,9 @@ def _dropped_frames(host: str, adapter: str, match: str, site: Site) -> Iterator
     """Make the switch of an adapter drop some frames. "<port>" in ``match`` stands for the adapter's port."""
     switch, port = site.far_ends[host, adapter]
     nft = ["nsenter", f"--net=/run/netns/{switch}", "nft", "-f", "-"]
+    # br_netfilter makes untagged IP packets skip a chain with the priority 0.
     rules = f"""add table bridge fault
-add chain bridge fault forward {{ type filter hook forward priority 0; }}
+add chain bridge fault forward {{ type filter hook forward priority -200; }}
 add rule bridge fault forward {match.replace("<port>", port)} counter drop
 """
     system.require(nft, rules)
@@ -99,6 +100,13 @@ def _drop(host: str, adapter: str, match: str) -> Callable[[Site], AbstractConte
     return partial(_dropped_frames, host, adapter, match)
 
 
+@contextmanager
+def _without_jumbo_frames(site: Site) -> Iterator[None]:
+    match = "meta length > 1600"
+    with _dropped_frames("db2", "eno1", match, site), _dropped_frames("db2", "eno2", match, site):
+        yield
+
+
 _MULTICAST_TO_PORT = "oifname <port> ip daddr 239.0.0.0/8"
 DISTURBANCES = {
     "nexus-missing-querier": (
@@ -140,10 +148,8 @@ DISTURBANCES = {
             "a member has no carrier", "apply pve1", partial(_port_down, "pve1", "enp1s0f1"), is_late=True
         ),
     ),
-    "mikrotik-jumbo-frames": (
-        Disturbance(
-            "the switch drops jumbo frames", "apply pve2", _drop("pve2", "enp1s0f0", "meta length > 1600")
-        ),
+    "arista-jumbo-frames": (
+        Disturbance("the switches drop jumbo frames", "apply db2", _without_jumbo_frames),
     ),
     "catalyst-storage-vlan": (
         Disturbance("ifreload has no effect", "apply pve1", partial(_idle_program, "pve1", "ifreload")),

@@ -102,6 +102,8 @@ class Follower:
 
     def enter(self, title: str, blocks: list[Block]) -> None:
         for block in blocks:
+            if _shows_switch_state(block):
+                continue
             if block["kind"] == "manual":
                 self._act_by_hand(title, block)
                 continue
@@ -130,7 +132,7 @@ class Follower:
     ) -> Iterator[str]:
         """Run the checks of some kinds after the lines in ``prelude``, and describe each failure."""
         for block in step["check_commands"]:
-            if block["kind"] not in kinds:
+            if block["kind"] not in kinds or _shows_switch_state(block):
                 continue
             for device in block["devices"]:
                 result = self._site.paste(device, prelude + "\n".join(block["lines"]))
@@ -144,6 +146,12 @@ class Follower:
         for kind, incidents in (("fenced", self._site.incidents), ("unknown usage", programs.unknown_usages)):
             while incidents:
                 self.report(kind, f"{title}: {incidents.pop(0)}")
+
+
+def _shows_switch_state(block: Step) -> bool:
+    """Return whether a block prints operational state, which the stand-ins for the switches do not have."""
+    pattern = r"show (?!running-config|configuration|ip access-lists)|/interface .*(?: once|mdb print)$"
+    return block["kind"] == "switch" and re.match(pattern, block["lines"][0]) is not None
 
 
 def _as_read(lines: list[str]) -> list[str]:

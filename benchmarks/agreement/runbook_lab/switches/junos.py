@@ -88,11 +88,11 @@ class Junos:
                 [f"{path} {value}" for value in listed.strip("]").split()] if bracket else [rest]
             ):
                 self._set(statement) if verb == "set" else self._delete(statement)
-        elif line in {"commit", "commit and-quit", "commit check"}:
+        elif re.fullmatch(r"commit(?: check|(?: confirmed \d+)?(?: and-quit)?)", line):
             self._settings(self._candidate)
             if rest != "check":
                 self._active = set(self._candidate)
-            if rest == "and-quit":
+            if rest.endswith("and-quit"):
                 self.end_session()
         elif line in {"exit", "quit"}:
             self.end_session()

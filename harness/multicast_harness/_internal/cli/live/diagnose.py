@@ -82,7 +82,8 @@ _FILE = click.Path(path_type=Path)
     default=DEFAULT_WITHIN_S,
     show_default=True,
     metavar="SECONDS",
-    help="Processor time for the predictions and the search for a fix. 0 skips the model.",
+    help="Processor time for the predictions and the search for a fix. The replay of a past incident "
+    "may use 24 times as much. 0 skips the model.",
 )
 @click.option(
     "--lab-within",

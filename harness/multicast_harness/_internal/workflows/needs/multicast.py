@@ -142,6 +142,11 @@ class MulticastDelivery:
             return None
         return _deciding_default(result.trial)
 
+    def used_defaults(self, connection: Connection) -> tuple[Assumption, ...]:
+        """Return the unverified vendor defaults on which the multicast of a connection's subnet depends."""
+        result = self._result(connection)
+        return () if result is None or result.unfiltered.error else _used_defaults(result.trial)
+
     def received_queries(self, node: str) -> ReceivedQueries | None:
         """Return the queries that a node certainly receives from another device, or None."""
         state = self._state
@@ -328,11 +333,16 @@ def _late_queries(trial: _Trial) -> dict[str, list[Queried]]:
 
 
 @lru_cache(maxsize=8)
-def _deciding_default(trial: _Trial) -> Assumption | None:
-    """Try the alternatives of each default that a simulation uses, until one of them ends all losses."""
+def _used_defaults(trial: _Trial) -> tuple[Assumption, ...]:
     prediction = predict(_plan(trial))
     history = History(prediction.records, prediction.outcome.plan)
-    for assumption in vendor_defaults(Selector(history).defaults_of_run()):
+    return vendor_defaults(Selector(history).defaults_of_run())
+
+
+@lru_cache(maxsize=8)
+def _deciding_default(trial: _Trial) -> Assumption | None:
+    """Try the alternatives of each default that a simulation uses, until one of them ends all losses."""
+    for assumption in _used_defaults(trial):
         name, setting = unknown_of(assumption)
         if name not in profiles.names():
             continue  # The user has supplied this profile.

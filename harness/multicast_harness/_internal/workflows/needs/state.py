@@ -8,7 +8,7 @@ from functools import cached_property, lru_cache
 from ipaddress import ip_address
 from typing import Generic, TypeVar
 
-from multicast_harness._internal.ingest.draft.measured_profiles import MeasuredSwitch
+from multicast_harness._internal.ingest.draft.measured_profiles import MeasuredSwitch, SelectedDefault
 from multicast_harness._internal.ingest.draft.nodes import node_name
 from multicast_harness._internal.ingest.draft.site_network.builder import SiteLayout
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host, Uplink
@@ -91,8 +91,12 @@ class RolloutSetting:
     ignored: frozenset[str] = frozenset()
     measured: Mapping[str, MeasuredSwitch] = field(default_factory=dict)
     """The profiles that replace the built-in profiles of some switches."""
+    selected_default: SelectedDefault | None = None
+    """The alternative to an unverified vendor default without which OLD contradicts its evidence."""
     simulates_snooping: bool = True
     """Whether the needs include the effects of snooping. The change check omits them in its orders."""
+    drops_multicast: bool = False
+    """Whether the archives show that the network loses corosync's multicast, although no file explains it."""
 
 
 @dataclass(frozen=True, eq=False, kw_only=True)
@@ -133,6 +137,8 @@ class SiteState:
     outage: Outage = field(default_factory=Outage)
     previous: SiteState | None = field(default=None, repr=False)
     """The state before the last step, on which quorum depends. It is None at the start of a rollout."""
+    shows_quorum: bool = False
+    """Whether the archives show that all nodes have quorum at the start, even if no new connection works."""
     lasts_s: float | None = None
     """The length of the state if it is part of a restart. Otherwise, the operator may pause in it."""
 

@@ -48,11 +48,11 @@ _SLOW_MBIT = 100
 _SLOWEST_MBIT = 10
 
 _SPEED = (
-    "ethtool {0}; journalctl -k | grep -F {0}",
+    "ethtool {0}; journalctl _TRANSPORT=kernel | grep -F {0}",
     "a link that negotiates less than both ends support has a damaged cable or a port with a fixed speed",
 )
 _FLAPS = (
-    "journalctl -k --since -7d | grep -F {0}",
+    "journalctl _TRANSPORT=kernel --since -7d | grep -F {0}",
     "the counter has no dates; recent link messages show that the link still fails",
 )
 _LACP = (

@@ -32,7 +32,10 @@ from multicast_harness._internal.workflows.procedures.instructions.path_checks i
     path_checks,
 )
 from multicast_harness._internal.workflows.procedures.instructions.shell import in_subshell
-from multicast_harness._internal.workflows.procedures.instructions.switches import switch_instructions
+from multicast_harness._internal.workflows.procedures.instructions.switches import (
+    confirmations,
+    switch_instructions,
+)
 from multicast_harness._internal.workflows.procedures.ordering.assessments import assessment_of
 from multicast_harness._internal.workflows.procedures.ordering.steps import (
     Operation,
@@ -66,7 +69,9 @@ def step_instructions(transition: StepTransition, working: frozenset[str] = froz
 
     commands = _merged(instructions.commands)
     undo = _merged([*instructions.undo, *_recovery_wait(transition)])
-    checks = _merged([*instructions.checks, *_cluster_checks(transition, working)])
+    checks = _merged(
+        [*instructions.checks, *_cluster_checks(transition, working), *confirmations(transition)]
+    )
 
     before, after = transition.before, transition.after
     partial_states = list(_partial_states(transition))

@@ -486,7 +486,7 @@ def _out_of_memory(timeline: Timeline, kill: LogEvent, exits: Sequence[LogEvent]
         cite(exits),
         site=FaultSite(host=name_node(kill.where)),
         title=f"{node} ran out of memory, and the kernel's OOM killer ended corosync",
-        command="journalctl -k | grep -A 200 'invoked oom-killer'; free -m",
+        command="journalctl _TRANSPORT=kernel | grep -A 200 'invoked oom-killer'; free -m",
         at=f"on {node}",
         tells="the kernel's process table shows which processes held the memory",
         remedy=(

@@ -216,7 +216,7 @@ ADAPTER_HANG = define(
     KnownCause(
         key="adapter-hang",
         title="a network adapter or its driver hangs",
-        command="journalctl -k | grep -iE 'hang|watchdog|timeout|reset'; ethtool -i eth0",
+        command="journalctl _TRANSPORT=kernel | grep -iE 'hang|watchdog|timeout|reset'; ethtool -i eth0",
         at="on the affected node",
         tells="check whether each hang coincides with a link failure, and note the driver and the firmware",
         remedy="update the driver and the firmware, or disable segmentation offload on the adapter",

@@ -119,7 +119,7 @@ def _finding(case: FactIndex, events: list[LogEvent]) -> RuleFinding | None:
         cite(events),
         site=site,
         title=f"the network adapter {first.interface} of {node} or its driver hangs",
-        command=f"journalctl -k | grep -iE 'hang|watchdog|timeout|reset'; ethtool -i {name}",
+        command=f"journalctl _TRANSPORT=kernel | grep -iE 'hang|watchdog|timeout|reset'; ethtool -i {name}",
         at=f"on {node}",
         remedy=(
             "update the driver and the firmware; until then, disabling segmentation offload often avoids "

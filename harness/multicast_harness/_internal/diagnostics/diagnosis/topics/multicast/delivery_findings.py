@@ -74,7 +74,7 @@ def find_common_early_stop(case: FactIndex) -> RuleFinding | None:
     if not _SHORTEST_MEMBERSHIP_S <= times_s[0] < EXPIRY_RANGE_S[0]:
         return None
     duration = format_transition_time(pairs).removeprefix("after ")
-    return make_finding(f"multicast from {format_path(pairs)} lasted {duration} each", facts_of_pairs(pairs))
+    return make_finding(f"multicast {format_path(pairs)} lasted {duration} each", facts_of_pairs(pairs))
 
 
 def find_lossy_pings(case: FactIndex) -> list[RuleFinding | None]:
@@ -134,6 +134,17 @@ def _first_loss(case: FactIndex) -> tuple[list[float], tuple[Fact, ...]]:
     }
     ages_s = [(first.time_s or 0.0) - (start.time_s or 0.0) for start in starts.values()]
     return ages_s, tuple(cite((first, *starts.values())))
+
+
+def uptime_at_loss_s(case: FactIndex) -> float | None:
+    """Return the longest uptime of any node's corosync at the start of the current multicast loss.
+
+    The result is 0 if the nodes never found each other, and None if the logs do not show every start.
+    """
+    if find_failure_to_form(case):
+        return 0.0
+    ages_s, _ = case.derived(_first_loss)
+    return max(ages_s) if len(ages_s) >= max(2, len(case.traffic.nodes)) else None
 
 
 def find_cluster_loss_at_expiry(case: FactIndex) -> RuleFinding | None:

@@ -18,6 +18,7 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     TrunkLacks,
 )
 from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names, make_finding
+from multicast_harness._internal.diagnostics.diagnosis.incidents.current_state import starved_nodes
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import (
     cluster_paths,
     has_known_path,
@@ -111,9 +112,10 @@ def find_local_querier_enabled(case: FactIndex) -> RuleFinding | None:
         for switch in case.all(Snooping)
         if switch.querier
         and switch.where not in inactive
-        and switch.on is not False
+        and (switch.on is not False or switch.is_router)
         and switch.family is case.family
         and case.may_be_cluster_vlan(switch.vlan)
+        and case.derived(ClusterPorts).may_use(switch.vlan)
     ]
     return make_finding(
         f"the querier is enabled on {join_names(switch.where or 'a switch' for switch in querying)}", querying
@@ -408,16 +410,23 @@ def find_querier_in_other_vlan(case: FactIndex) -> RuleFinding | None:
 def find_local_querier_in_other_vlan(case: FactIndex) -> RuleFinding | None:
     """Detect that the switches have a querier configured in another VLAN but not in the cluster's VLAN."""
     own = [
-        switch for switch in case.all(Snooping) if switch.on and switch.family is case.family and switch.vlan
+        switch
+        for switch in case.all(Snooping)
+        if (switch.on or switch.is_router) and switch.family is case.family and switch.vlan
     ]
-    here = [switch for switch in own if switch.vlan in case.vlans]
+    # The ports of the nodes show the cluster's VLAN if the hosts do not tag their frames.
+    vlans = case.vlans or set(case.derived(ClusterPorts).link_vlans.values()) - {""}
+    here = [switch for switch in own if switch.vlan in vlans]
     elsewhere = [switch for switch in own if switch.querier and switch not in here]
     candidates = [switch for switch in here if switch.querier is not False]
-    if not here or candidates or not elsewhere or case.queriers or not case.pairs_with_outage:
+    has_loss = case.pairs_with_outage or (
+        case.traffic.uses_multicast and starved_nodes(case.timeline, case.traffic)
+    )
+    if not any(switch.on for switch in here) or candidates or not elsewhere or case.queriers or not has_loss:
         return None
     text = (
         f"VLAN {join_names(switch.vlan for switch in elsewhere)} has a querier, but the cluster is in "
-        f"VLAN {join_names(sorted(case.vlans))}, where no switch has a querier enabled"
+        f"VLAN {join_names(sorted(vlans))}, where no switch has a querier enabled"
     )
     return make_finding(text, (*elsewhere, *here))
 

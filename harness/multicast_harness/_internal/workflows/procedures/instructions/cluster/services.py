@@ -11,10 +11,9 @@ from multicast_harness._internal.workflows.procedures.instructions.files import 
 from multicast_harness._internal.workflows.procedures.instructions.model import CommandBlock
 from multicast_harness._internal.workflows.procedures.ordering.assessments import assessment_of
 
+_FENCING_ENABLED = "crm_attribute --name fencing-enabled --query --quiet 2>/dev/null"
 _HAS_PACEMAKER = "[ -e /var/lib/pacemaker/cib/cib.xml ]"
 _HAS_RGMANAGER = "[ -x /etc/init.d/rgmanager ]"
-_NEW_PROPERTY = "crm_attribute --name fencing-enabled"
-"""Pacemaker 3.0.2 ignores stonith-enabled if this property is set."""
 _DEVICE = "corosync-qdevice"
 _PROXMOX_UNITS = ("pve-ha-lrm", "pve-ha-crm")
 """The HA services in the order in which they stop. An LRM keeps its watchdog until a CRM has answered it."""
@@ -241,7 +240,10 @@ def fencing_blocks(state: SiteState, earlier: SiteState) -> list[CommandBlock]:
         return []
     stack = Stack.of(state)
     if stack in {Stack.PCS, Stack.SYSTEMD}:
-        return [CommandBlock(devices=(_quorate_node(state),), lines=_stonith_commands(state))]
+        # Since Pacemaker 3.0.2, the old name of the property counts only while the new name is unset.
+        update = f"crm_attribute --name fencing-enabled --update {str(state.is_armed).lower()}"
+        lines = _stonith_command(state), _only_if(f"{_FENCING_ENABLED} >/dev/null", update)
+        return [CommandBlock(devices=(_quorate_node(state),), lines=lines)]
     nodes = list(state.running)
     if stack is Stack.PROXMOX:  # The watchdog is armed only while the HA services run.
         commands = _manager_starts(state) if state.is_armed else _manager_stops(earlier)
@@ -252,13 +254,12 @@ def fencing_blocks(state: SiteState, earlier: SiteState) -> list[CommandBlock]:
     return _in_phases(nodes, [*_manager_stops(earlier), "fence_tool leave"])
 
 
-def _stonith_commands(state: SiteState) -> tuple[str, str]:
-    """Return the commands that enable or disable the fencing of Pacemaker, so that it is as in state."""
+def _stonith_command(state: SiteState) -> str:
+    """Return the command that enables or disables the fencing of Pacemaker, so that it is as in state."""
     enabled = "true" if state.is_armed else "false"
-    new_name = _only_if(f"{_NEW_PROPERTY} --query >/dev/null 2>&1", f"{_NEW_PROPERTY} --update {enabled}")
     if Stack.of(state) is Stack.PCS:
-        return f"pcs property set stonith-enabled={enabled}", new_name
-    return _only_if(_HAS_PACEMAKER, f"crm_attribute --name stonith-enabled --update {enabled}"), new_name
+        return f"pcs property set stonith-enabled={enabled}"
+    return _only_if(_HAS_PACEMAKER, f"crm_attribute --name stonith-enabled --update {enabled}")
 
 
 def fencing_conditions(state: SiteState) -> list[str]:
@@ -266,8 +267,8 @@ def fencing_conditions(state: SiteState) -> list[str]:
     if Stack.of(state) in {Stack.PROXMOX, Stack.CMAN}:
         return started_conditions(state)
     enabled = "true" if state.is_armed else "false"
-    queries = f"{_NEW_PROPERTY} -Gq 2>/dev/null || crm_attribute --name stonith-enabled -Gq"
-    query = f"{{ {queries}; }} | grep -qx {enabled}"
+    value = f"{_FENCING_ENABLED} || crm_attribute --name stonith-enabled --query --quiet"
+    query = f"{{ {value}; }} | grep -qx {enabled}"
     if Stack.of(state) is Stack.PCS:
         return [query]
     return [_only_if(_HAS_PACEMAKER, query)]

@@ -170,14 +170,19 @@ def _restart(part: StepTransition) -> Instructions:
     (node,) = part.step.devices(StepAction.RESTART)
     if node not in before.running:
         return _start(part)
-    # A restart may change no setting, so it records the new process for the check.
+    # A restart may change no setting, so it records the process for the check, if that is a new one.
     pid_file = f"/run/mcast-restart-{_state_number(before)}"
-    record_process = f"pidof corosync > {pid_file}"
+    note_old_process = "old_pid=$(pidof corosync || true)"
+    record_process = f'pidof corosync | grep -vxF "$old_pid" > {pid_file} || true'
     is_recorded_process = f"pidof corosync | cmp -s - {pid_file}"
     restart = services.restart_block(after, node, earlier=before)
     return Instructions(
         commands=(
-            replace(restart, lines=(*restart.lines, record_process), outline=Outline(after=restart.lines)),
+            replace(
+                restart,
+                lines=(note_old_process, *restart.lines, record_process),
+                outline=Outline(after=restart.lines),
+            ),
         ),
         checks=_started_checks(part, [node], further=[is_recorded_process]),
         undo=tuple(_restart_undo(part, node)),
