@@ -121,7 +121,7 @@ def path_checks(transition: StepTransition) -> list[CommandBlock]:
     for members in _subnets(after):
         senders = list(members)[:1] if changes_switch else [node for node in members if node in changed_hosts]
         for sender in senders:
-            conditions = []
+            conditions: list[str] = []
             for peer, address in members.items():
                 connection = Connection(sender=sender, receiver=peer, destination=address)
                 is_complete = bool(conditions) and not changes_switch
