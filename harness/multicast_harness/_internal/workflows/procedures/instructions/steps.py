@@ -104,7 +104,9 @@ def _redundancy_guards(transition: StepTransition) -> list[CommandBlock]:
     if not assessment_of(before).membership.is_whole:
         return []
     guards = member_guards(transition)
-    if before.previous is None:  # Otherwise, the checks of the previous step have tested corosync's links.
+    has_several_links = any(len(config.knet.links) > 1 for config in before.running.values())
+    # After the first step, the checks of the previous step have tested corosync's links.
+    if before.previous is None and has_several_links:
         guards += health_blocks(before)
     return [replace(block, notes=(_GUARD_NOTE,)) for block in _joined_checks(_merged(guards))]
 
