@@ -36,7 +36,7 @@ class Stack(Enum):
             return cls.CMAN
         if state.setting.is_proxmox:
             return cls.PROXMOX
-        return cls.PCS if state.setting.has_pacemaker else cls.SYSTEMD
+        return cls.PCS if state.setting.has_pcs else cls.SYSTEMD
 
 
 def _only_if(condition: str, command: str) -> str:
