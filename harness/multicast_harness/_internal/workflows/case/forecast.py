@@ -107,6 +107,8 @@ def load_draft(valid: ValidDraft, *, replays: bool = False) -> LoadedVariant:
     nodes = draft.nodes if replays else tuple(map(_brought_up, draft.nodes))
     fencing = draft.fencing if draft.specified_fencing else ""
     draft = replace(draft, nodes=nodes, tests_failover=False, fencing=fencing, assumptions=kept)
+    if replays:  # A fenced node returns idle, so the collected HA status does not apply to a past incident.
+        draft = replace(draft, armed_nodes=None)
     text = scenario_text(draft, (), max_speed=valid.speed)
     return load(Path("case.scenario.yaml"), text=text).variant(BASE)
 
