@@ -6,18 +6,16 @@ when it loses quorum, but it becomes active as soon as an HA guest moves to it.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
 from multicast_harness._internal.ingest.bundles import Inputs, MemberKind
+from multicast_harness._internal.ingest.outputs.hosts.system import HA_MANAGER, HA_SERVICE
 from multicast_harness._internal.ingest.service_inputs import read_text
 from multicast_harness._internal.site.names import match_device_name
 
 _COMMAND = "ha-manager status"
 _HEADER = "quorum OK"
-_MANAGER = re.compile(r"(?P<role>master|lrm) (?P<node>\S+) \((?P<state>[^,)]*)")
-_SERVICE = re.compile(r"service (?P<guest>\w+:\d+) \((?P<node>[^\s,]+), ")
 _MAX_BYTES = 1_000_000
 
 
@@ -59,7 +57,7 @@ def _reports(inputs: Inputs) -> Iterator[list[str]]:
             continue
         lines = read_text(member).strip().split("\n")
         # A pasted report may be an excerpt, so only a collected one shows that a cluster does not use HA.
-        is_excerpt = is_loose_text and not any(map(_MANAGER.match, lines))
+        is_excerpt = is_loose_text and not any(map(HA_MANAGER.match, lines))
         if _HEADER in lines and not is_excerpt:
             yield lines
 
@@ -70,13 +68,13 @@ def _parse(lines: Sequence[str], nodes: Sequence[str]) -> HaStatus:
     idle, active = set(), set()
     guests = []
     for line in lines:
-        if manager := _MANAGER.match(line):
+        if manager := HA_MANAGER.match(line):
             node = match_device_name(manager["node"], nodes)
             if manager["state"] != "idle":
                 active.add(node)
             elif manager["role"] == "lrm":
                 idle.add(node)
-        elif service := _SERVICE.match(line):
+        elif service := HA_SERVICE.match(line):
             node = match_device_name(service["node"], nodes)
             active.add(node)  # The resource manager becomes active in its next round.
             guests.append((node, service["guest"]))

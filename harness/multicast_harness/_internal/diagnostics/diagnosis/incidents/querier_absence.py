@@ -109,7 +109,8 @@ def _covers_onset(start_s: float | None, end_s: float | None, incident: Incident
 def _queriers(index: FactIndex) -> dict[str, list[QuerierSeen]]:
     """Return the devices that can query in the cluster's VLAN, each with the queries that were seen."""
     cabling = index.derived(ClusterPorts)
-    vlans = [int(vlan) for vlan in {*index.vlans, *cabling.link_vlans.values()} if vlan.isdecimal()]
+    known_vlans = {*index.vlans, *cabling.link_vlans.values()}
+    vlans: list[int | None] = [int(vlan) for vlan in known_vlans if vlan.isdecimal()]
     queriers: dict[str, list[QuerierSeen]] = {}
     owners = {fact.address.partition("/")[0]: fact.where for fact in index.traffic.host_addresses}
     for name, table in cabling.switches.items():

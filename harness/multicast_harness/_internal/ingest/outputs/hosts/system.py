@@ -83,21 +83,23 @@ def _proxmox_version(sheet: ParseContext) -> None:
 
 _HA_ROW = re.compile(r"(?:quorum|master|lrm|service|fencing) \S")
 _HA_PROBLEM = re.compile(r"^quorum (?!OK)|old timestamp|lost_\w+_lock|, (?:error|fence|recovery)\)")
-_HA_LOST_NODE = re.compile(r"lrm (?P<node>\S+) \(old timestamp")
-_HA_SERVICE = re.compile(r"service \S+ \((?P<node>[^\s,]+), (?!ignored)")
+HA_MANAGER = re.compile(r"(?P<role>master|lrm) (?P<node>\S+) \((?P<state>[^,)]*)")
+HA_SERVICE = re.compile(r"service (?P<guest>\S+) \((?P<node>[^\s,]+), (?P<state>[^,)]*)")
 _HA_REASON = "the HA manager reports a lost node, lock or service"
 
 
 def _ha_status(sheet: ParseContext) -> None:
     """Parse ``ha-manager status``. A removed node is listed as lost, which matters if it has services."""
     sheet.is_evaluated = True
-    in_use = {match["node"] for line in sheet.block.lines if (match := _HA_SERVICE.match(line.text))}
+    services = filter(None, (HA_SERVICE.match(line.text) for line in sheet.block.lines))
+    in_use = {service["node"] for service in services if service["state"] != "ignored"}
     for line in sheet.block.lines:
         if not _HA_ROW.match(line.text):
             continue
         at = sheet.at(line)
-        if lost := _HA_LOST_NODE.match(line.text):
-            node = "" if lost["node"] in in_use else lost["node"]
+        manager = HA_MANAGER.match(line.text)
+        if manager and manager["role"] == "lrm" and manager["state"].startswith("old timestamp"):
+            node = "" if manager["node"] in in_use else manager["node"]
             sheet.gaps.append(Gap(kind=GapKind.UNEXPLAINED, reason=_HA_REASON, at=at, node=node))
         elif _HA_PROBLEM.search(line.text):
             sheet.report(line, _HA_REASON)
