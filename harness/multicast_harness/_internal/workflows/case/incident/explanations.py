@@ -10,6 +10,7 @@ from multicast_harness._internal.analysis.verdicts.phrases import listed
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.triggers import Fit, Trigger, TriggerKind
 from multicast_harness._internal.diagnostics.diagnosis.incidents.text import format_duration
 from multicast_harness._internal.reporting.case import IncidentFactor
+from multicast_harness._internal.scenario.source import Data
 from multicast_harness._internal.terminal import replace_unprintable
 from multicast_harness._internal.workflows.audit.failures import Wire
 from multicast_harness._internal.workflows.audit.model import Failure, FailureKind
@@ -225,7 +226,8 @@ class Explanations:
 
     def _shutdown(self, trigger: Trigger, kind: FailureKind, host: str) -> Episode:
         crash = self._device_failure(kind, host)
-        steps = tuple({"shutdown": host} if "crash" in step else step for step in crash.steps)
+        shutdown: dict[str, Data] = {"shutdown": host}
+        steps = tuple(shutdown if "crash" in step else step for step in crash.steps)
         return self._episode(trigger, replace(crash, steps=steps))
 
     def _lost_links(self, node: str) -> list[int]:
