@@ -44,6 +44,7 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
 )
 from multicast_harness._internal.diagnostics.diagnosis.incidents.inputs import find_timeline
 from multicast_harness._internal.diagnostics.diagnosis.incidents.types import Timeline
+from multicast_harness._internal.diagnostics.diagnosis.internal_bridges import without_internal_queriers
 from multicast_harness._internal.diagnostics.diagnosis.patterns import (
     DOMINANT_LOSS_RATIO,
     EXPIRY_RANGE_S,
@@ -136,7 +137,7 @@ class FactIndex:
 
     def __init__(self, facts: Iterable[Fact], log_contexts: Iterable[LogContext] = ()) -> None:
         self.log_contexts = tuple(log_contexts)
-        given = tuple(facts)
+        given = without_internal_queriers(tuple(facts))
         self.facts = with_link_peers(tuple(map(with_canonical_addresses, without_removed(given, given))))
         self._cache: dict[object, object] = {}
         self.pairs = tuple(_pairs(self.all(ProbeFigures)))

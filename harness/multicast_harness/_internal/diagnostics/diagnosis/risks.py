@@ -41,6 +41,7 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.probe_fi
 )
 from multicast_harness._internal.diagnostics.diagnosis.topics.simulation import QUERIER_CAUSES
 
+_ZERO_SOURCE = "querier-zero-source"
 _IGMP_FILTERS = ("host-firewall-igmp", "port-filters-igmp")
 EXPIRY_CAUSES = (*QUERIER_CAUSES, *_IGMP_FILTERS)
 """The keys of the causes that stop multicast only when a membership expires."""
@@ -115,6 +116,8 @@ def _why_outlived(cause: Cause, case: FactIndex) -> str:
     if cause.key not in EXPIRY_CAUSES or (cause.key in _IGMP_FILTERS and has_querier):
         return ""
     period_s = case.derived(_proven_multicast_period_s)
+    if period_s is None and cause.key == _ZERO_SOURCE and (probe := find_long_loss_free_run(case)):
+        return f"{probe.text} (these switches evidently accept such queries)"
     if period_s is None:
         return ""
     return (

@@ -94,7 +94,8 @@ def _find_scope(
 
 def _paused_nodes(faults: Sequence[LogEvent], pairs: Sequence[_Pair]) -> tuple[str, ...]:
     """Return the paused nodes, if their pauses began before the first failure and explain every failure."""
-    first = next((event for event in faults if event.kind in {K.LINK_DOWN, K.TOKEN_LOST} or event.left), None)
+    failures = {K.LINK_DOWN, K.TOKEN_LOST, K.RECEIVE_FAILED}
+    first = next((event for event in faults if event.kind in failures or event.left), None)
     pauses = [event for event in faults if event.kind is K.PAUSE]
     if first is not None and first.time_s is not None:
         failed_s = first.time_s

@@ -360,7 +360,8 @@ class Ruleset:
         """Yield each firewall rule that packets to or from a simulated host can reach.
 
         The rules are yielded in order, without duplicates. ``more_protocols`` lists the IP protocols that
-        the scenario sends in addition to the usual ones, and ``versions`` lists its IP versions.
+        the scenario sends in addition to the usual ones, and ``versions`` lists its IP versions. Chains that
+        only log, and the jumps to them, are omitted.
         """
         seen: set[int] = set()
         protocols = (*_SIMULATED_PROTOCOLS, *more_protocols)
@@ -370,7 +371,11 @@ class Ruleset:
 
         for (version, hook), bases in self._bases.items():
             for chain, chains in bases if hook in hooks and version in versions else ():
-                yield from reachable_rules(chain, chains, seen, applies)
+                inert = inert_chains(chains)
+                seen.update(id(chains[name]) for name in inert)
+                for rule in reachable_rules(chain, chains, seen, applies):
+                    if rule.action is not Action.JUMP or rule.target not in inert:
+                        yield rule
 
 
 class PacketWalk:
@@ -505,6 +510,21 @@ def _uses_conntrack(tables: Tables, families: frozenset[str]) -> bool:
             if chain.translates or any(condition.field is Field.STATE for condition in simple):
                 return True
     return False
+
+
+def inert_chains(chains: dict[str, Chain]) -> set[str]:
+    """Return the names of the chains that return every packet unchanged, such as ufw's logging chains."""
+    names = set()
+    for name, chain in chains.items():
+        if not chain.hook and all(map(_is_inert, chain.rules)):
+            names.add(name)
+    return names
+
+
+def _is_inert(rule: FirewallRule) -> bool:
+    # Any unknown match other than a rate limit may record state, as "recent" does.
+    only_limits = all(match.kind is MatchKind.RATE for match in rule.unknown_matches)
+    return rule.action in {Action.NOTHING, Action.RETURN} and only_limits
 
 
 def reachable_rules(

@@ -10,6 +10,7 @@ from multicast_harness._internal.diagnostics.diagnosis.cause_types import (
     FaultSite,
     KnownCause,
 )
+from multicast_harness._internal.diagnostics.diagnosis.risks import EXPIRY_CAUSES
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
 from multicast_harness._internal.reporting.case import ReplicaHypothesis
 from multicast_harness._internal.terminal import replace_unprintable
@@ -89,7 +90,8 @@ def suspected_kinds(causes: Iterable[Cause]) -> list[HypothesisKind]:
 def is_refuted(cause: Cause, investigation: Investigation) -> bool:
     """Return whether a cause is in host state with which the real daemon was healthy in the replica."""
     is_tested = investigation.runs_real_daemon and not investigation.omissions
-    return is_tested and cause.key.startswith(RESTORED_CAUSES)
+    # The healthy run of a replica can end before a membership expires.
+    return is_tested and cause.key.startswith(RESTORED_CAUSES) and cause.key not in EXPIRY_CAUSES
 
 
 def repeats_cause(investigation: Investigation, cause: Cause) -> bool:

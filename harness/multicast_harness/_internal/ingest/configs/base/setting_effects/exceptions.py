@@ -78,6 +78,6 @@ EXCEPTIONS = (
         "this statement restates a default or opens a block",
         rf"{VTEP} vxlan udp-port 4789|control-plane$|copp profile strict|vdc \S+ id 1(?:$| limit-resource)",
         rf"(?:lacp|port-channel) min-links 1$|{JUNOS_OPTIONS} minimum-links 1$",
-        r"redundancy$|udld message|errdisable (?:detect|flap-setting)",
+        r"channel-protocol lacp$|redundancy$|udld message|errdisable (?:detect|flap-setting)",
     ),
 )

@@ -32,7 +32,8 @@ _NOISE = re.compile(
     r"|Invalid user "
     r"|successful auth for |: Consumed .* CPU time|^\[UFW |\bIN=\S* OUT="
     r"|\b(?:tap\d+i\d|veth\w|fw(?:br|pr|ln)\d|vnet\d|cali[0-9a-f]{6})"
-    r"|Could not obtain a node name|/tmpfiles\.d/|\binfo: +(?:\+\+?|--|Diff:) "
+    r"|Could not obtain a node name|Discarding JOIN message during flush"
+    r"|/tmpfiles\.d/|\binfo: +(?:\+\+?|--|Diff:) "
     r"|State transition S_|Transition (?:\d+ )?aborted|Calculated [Tt]ransition|Result of probe .*not running"
 )
 """Matches logins, firewall entries, the interfaces of guests and other messages of any healthy host."""
