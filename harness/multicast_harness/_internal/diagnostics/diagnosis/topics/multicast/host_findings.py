@@ -41,6 +41,8 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.flows imp
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import has_known_path
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.probe_findings import find_total_loss
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.switch_findings import (
+    find_active_queriers,
+    find_local_querier_enabled,
     find_snooping_disabled,
 )
 from multicast_harness._internal.net.protocols.probes.program import Cast
@@ -362,6 +364,12 @@ def find_membership_limit_reached(case: FactIndex) -> RuleFinding | None:
 def filter_drops_igmp(case: FactIndex) -> RuleFinding | None:
     """Find host firewalls that drop IGMP."""
     return _drops(case, Filtered.IGMP)
+
+
+def filter_drops_known_queries(case: FactIndex) -> RuleFinding | None:
+    """Find a firewall that drops IGMP, provided that the input shows a querier."""
+    has_querier = find_local_querier_enabled(case) or find_active_queriers(case)
+    return filter_drops_igmp(case) if has_querier else None
 
 
 def filter_drops_multicast(case: FactIndex) -> RuleFinding | None:

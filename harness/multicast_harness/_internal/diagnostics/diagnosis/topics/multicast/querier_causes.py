@@ -58,6 +58,7 @@ SNOOPING_WITHOUT_QUERIER = define(
     rule(W.AGAINST, switches.find_active_queriers, "periodic queries keep memberships from expiring"),
     rule(W.AGAINST, switches.find_zero_source_queries, "a querier exists, although it has no IP address"),
     rule(W.AGAINST, switches.find_local_querier_enabled, "an enabled querier should be sending queries"),
+    rule(W.RULES_OUT, hosts.filter_drops_known_queries, "the querier's queries do not reach these hosts"),
     rule(W.AGAINST, switches.find_linux_only_snooping,
          "a Linux bridge floods multicast when there is no querier"),
     rule(W.AGAINST, switches.find_snooping_disabled,
