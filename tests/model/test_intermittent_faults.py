@@ -111,7 +111,10 @@ def test_an_assumed_switch_does_not_explain_a_cluster_that_never_formed(tmp_path
     report = diagnose(
         tmp_path, lambda node: log(node, [STARTED]) | card(node), views=alone, transport="udp", within_s=60
     )
-    assert (report.causes[0].key, report.reproduction.status) == ("all-multicast-filtered", "not-reproduced")
+    assert (report.causes[0].key, report.reproduction.status) == (
+        "all-multicast-filtered",
+        "partly-reproduced",
+    )
 
 
 @pytest.mark.parametrize(("vlan", "keys"), [(40, []), (50, ["snooping-without-querier"])])

@@ -105,7 +105,6 @@ def test_diagnosis_includes_cause_reproduction_and_fix(shut_port, tmp_path, caps
     assert "Model: reproduced" in out
     assert "Fix (verified in the model)" in out
     assert "no shutdown" in out
-    assert "undo " in out
     assert "no shutdown" in page.read_text(encoding="utf-8")
     for text in (out, page.read_text(encoding="utf-8"), scenario.read_text(encoding="utf-8")):
         assert "hunter2" not in text

@@ -83,6 +83,7 @@ FILES = {
     "/etc/ceph/ceph.conf": "[global]\npublic_network = 10.10.10.0/24\n",
     **dict.fromkeys(("/etc/iptables/rules.v4", "/etc/iptables/rules.v6"), IPTABLES),
     **dict.fromkeys(("/etc/sysconfig/iptables", "/etc/sysconfig/ip6tables"), IPTABLES),
+    **dict.fromkeys(("/etc/ufw/before.rules", "/etc/ufw/before6.rules"), IPTABLES),
     "/etc/sysconfig/nftables.conf": "table inet filter {\n}\n",
     "/etc/firewalld/firewalld.conf": "DefaultZone=public\n",
     "/etc/firewalld/zones/*.xml": "<zone/>\n",

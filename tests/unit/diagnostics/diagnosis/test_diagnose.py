@@ -62,7 +62,7 @@ def test_loss_at_membership_expiry_indicates_missing_querier():
     facts = mesh(NODES, lambda node, peer: FORGOTTEN)
     (cause, *_) = diagnose(facts)
     assert cause.key == "snooping-without-querier"
-    assert "n2, n3 and n1 to n1, n2 and n3 stopped after 262 s" in cause.supports[0].text
+    assert "between n1, n2 and n3 stopped after 262 s" in cause.supports[0].text
     assert cause.kind.catalogue == "querier-missing/short-test-passes"
     assert verdict(facts, diagnose(facts)) == "probable cause: snooping without a querier"
 

@@ -127,17 +127,17 @@ def test_a_healthy_fragment_does_not_overwrite_the_fragment_of_another_node(diag
 
 
 @pytest.mark.parametrize(
-    "text",
+    ("text", "command"),
     [
-        "2: eno1: <BROADCAST,MULTICAST,UP,LOWER_UP> mtu 1500 state UP\n",
-        UNIT.format("corosync", "active (running)"),
-        "Expected votes:   1\nTotal votes:      1\nQuorate:          Yes\n",
+        ("2: eno1: <BROADCAST,MULTICAST,UP,LOWER_UP> mtu 1500 state UP\n", "mcast collect"),
+        (UNIT.format("corosync", "active (running)"), "corosync-quorumtool -s"),
+        ("Expected votes:   1\nTotal votes:      1\nQuorate:          Yes\n", "corosync-quorumtool -s"),
     ],
 )
-def test_input_without_evidence_of_health_is_unverified(diagnose, text):
+def test_input_without_evidence_of_health_is_unverified(diagnose, text, command):
     report = diagnose(text)
     assert report.exit_code == 7
-    assert "corosync-quorumtool -s" in report.summary.action
+    assert command in report.summary.action
 
 
 @pytest.mark.parametrize(

@@ -184,6 +184,7 @@ NOT_DRAFTED = {
         "stack_members": "a stack is one switch",
         "management": "tested with the selection of the VLAN",
         "lines": "label",
+        **dict.fromkeys(("hides_mtu", "is_mtu_reported"), "it only states how certain the MTU is"),
         **dict.fromkeys(("release", "product"), "the parser derives defaults from it"),
         **dict.fromkeys(("ports", "lags", "routed", "named"), "container"),
         **dict.fromkeys(("bridges", "vlan_ifs"), "RouterOS's parser copies it to the ports and features"),

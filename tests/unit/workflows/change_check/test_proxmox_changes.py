@@ -63,7 +63,7 @@ def test_firewall_change_is_evaluated_with_the_traffic_of_the_nodes(check_hosts,
         ("cluster.fw", "OUT DROP -p udp", FAILED, True),
         ("cluster.fw", "IN DROP -p udp", UNVERIFIED, False),
         ("nodes/n1/host.fw", "OUT DROP -p udp", FAILED, False),  # the rule also drops DNS and NTP
-        ("nodes/n1/host.fw", "IN DROP", FAILED, True),
+        ("nodes/n1/host.fw", "IN DROP", FAILED, False),  # the rule also drops SSH
     ],
 )
 def test_kronosnet_survives_while_one_end_may_send(check_hosts, name, rule, expected, is_cut_off):

@@ -111,11 +111,11 @@ def test_only_querier_may_be_off_while_the_memberships_last(tmp_path, line, heal
     assert harmful_steps(transitions) == harmful
 
 
-def test_firewalls_of_a_broken_cluster_are_repaired_one_at_a_time(tmp_path):
+def test_firewalls_of_a_broken_cluster_are_repaired_in_one_step(tmp_path):
     site = with_querier("fir")
     old, new = (with_rule(site, f"-A INPUT -p igmp -j {target}") for target in ("DROP", "ACCEPT"))
 
-    assert find_order(parser_for(tmp_path, old, new)) == [f"apply {node} firewall" for node in ON_ASH]
+    assert find_order(parser_for(tmp_path, old, new)) == [f"apply {' '.join(ON_ASH)} firewall"]
 
 
 def test_cluster_without_quorum_moves_to_udpu_with_local_copies(tmp_path):

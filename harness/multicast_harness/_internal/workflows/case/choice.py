@@ -14,6 +14,7 @@ from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.reporting.case import CaseFix, FixStep
 from multicast_harness._internal.site.changes import START_COROSYNC, FilePatch, HostCommands, SwitchCommands
+from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.case import configured_faults, multicast_fixes, peer_fix
 from multicast_harness._internal.workflows.case.change import with_tested_steps
 from multicast_harness._internal.workflows.case.proposals import Proposal, describe_nodes, group_by_nodes
@@ -65,7 +66,9 @@ def choose_fix(
         return None, []
     fix = _describe(selection, causes, ranking)
     findings = list(_implied_faults(selection, fix, ranking))
-    return _with_starts(fix, ranking), findings
+    if ranking.needs is None or fix.change.is_manual:
+        return _with_start_advice(fix, reading, causes), findings
+    return _with_starts(fix, ranking.needs, ranking.site), findings
 
 
 def _search(
@@ -210,13 +213,22 @@ def _implied_faults(selection: Selection, fix: CaseFix, ranking: Ranking) -> Ite
             yield from (finding for finding in part.findings if finding.text)
 
 
-def _with_starts(fix: CaseFix, ranking: Ranking) -> CaseFix:
-    """Add the start of corosync on the nodes on which it has stopped, unless the fix is only advice."""
-    if ranking.needs is None or fix.change.is_manual or not ranking.site.stopped_hosts:
+def _with_start_advice(fix: CaseFix, reading: Reading, covered: Sequence[Cause]) -> CaseFix:
+    """Add the start of a stopped corosync to the text of a fix that has no such step."""
+    for cause in reading.assessment.faults:
+        if cause.commands == (START_COROSYNC,) and cause not in covered:
+            nodes = join_names(cause.devices) or "the stopped node"
+            return replace(fix, text=f"{fix.text}; then run `{START_COROSYNC}` on {nodes}")
+    return fix
+
+
+def _with_starts(fix: CaseFix, needs: SiteNeeds, site: Site) -> CaseFix:
+    """Add the start of corosync on the nodes on which it has stopped."""
+    if not site.stopped_hosts:
         return fix
-    state = ranking.needs.state
+    state = needs.state
     started = {step.device for step in fix.steps if START_COROSYNC in step.commands}
-    running = with_daemons(state, ranking.site).running
+    running = with_daemons(state, site).running
     stopped = [node for node in state.files if node not in running and node not in started]
     if not stopped:
         return fix

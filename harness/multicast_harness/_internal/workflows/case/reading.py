@@ -11,7 +11,10 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode, 
 from multicast_harness._internal.diagnostics.diagnosis import Cause, diagnose, verdict
 from multicast_harness._internal.diagnostics.diagnosis.assessment import Assessment, NextStep, assess
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import CorosyncUnreachable
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
+    CorosyncUnreachable,
+    ServiceState,
+)
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import NodeLog
 from multicast_harness._internal.diagnostics.diagnosis.facts import ClusterLink, ClusterSeen, Fact, Place
 from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
@@ -206,7 +209,7 @@ def require_health(reading: Reading) -> Reading:
             at="on the sender and on a receiver",
             tells="the datagrams must arrive on the interface on which the receiver has joined the group",
         )
-    elif not (traffic.has_cluster or traffic.vrrp):
+    elif not (traffic.has_cluster or traffic.vrrp or _has_cluster_service(reading.facts)):
         subject, reason = "input", _NO_SUBJECT
         step = _ASK_FLOW if reading.material.inputs.snapshots else _ASK_ARCHIVES
     return replace(
@@ -215,6 +218,10 @@ def require_health(reading: Reading) -> Reading:
         assessment=replace(reading.assessment, next_step=step),
         unexplained=(AssumptionCode.UNEXPLAINED_STATE.assumption(file=subject, reason=reason),),
     )
+
+
+def _has_cluster_service(facts: FactIndex) -> bool:
+    return any(service.unit != "keepalived" for service in facts.all(ServiceState))
 
 
 def is_only_configuration(material: Material) -> bool:

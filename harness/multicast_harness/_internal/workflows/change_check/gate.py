@@ -584,7 +584,7 @@ class ChangeCheck:
         obstacles = find_obstacles(self.networks, cluster, host_files, is_unicast=is_unicast)
         if not obstacles or not self._simulated_lines:
             return []
-        reason = f"the effect of this change depends on {obstacles[0].location}: {obstacles[0].reason}"
+        reason = f"the effect of this change depends on {obstacles[0]}"
         needs_input = any(entry.has_topic(AssumptionTopic.MULTICAST_CONTROL) for entry in obstacles)
         return self._report_unverified(reason, needs_input=needs_input)
 

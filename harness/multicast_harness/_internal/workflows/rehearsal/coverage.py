@@ -182,7 +182,7 @@ def _cluster_lines(old: Site, new: Site) -> Iterator[Place]:
 
 
 def _cluster_changes(old: Site, new: Site) -> list[SettingChange]:
-    """Return the changes to the cluster's corosync.conf, and to the files that differ on single nodes."""
+    """Return the changes to the cluster's corosync.conf, to its copies, and to the files that differ."""
     changes: list[SettingChange] = []
     old_clusters = [configuration for configuration in old.devices if configuration.device.cluster]
     new_clusters = [configuration for configuration in new.devices if configuration.device.cluster]
@@ -192,10 +192,14 @@ def _cluster_changes(old: Site, new: Site) -> list[SettingChange]:
     # The replica also gives each node its own file, if that file differs from the others.
     new_files = {file.name: file for file in new.files if file.cluster}
     deviating_names = {difference.file for difference in cluster_differences(old.files)}
+    deviating_later = {difference.file for difference in cluster_differences(new.files)}
     for old_file in old.files:
-        deviates_on_node = old_file.member.name in deviating_names and old_file.member.host
         new_file = new_files.get(old_file.name)
-        if deviates_on_node and new_file is not None:
+        if new_file is None or not old_file.cluster:
+            continue
+        deviates = old_file.member.name in deviating_names
+        is_copy = not deviates and new_file.member.name not in deviating_later
+        if is_copy or (deviates and old_file.member.host):
             changes += changed_settings(old_file.configurations[0], new_file.configurations[0])
     return changes
 
