@@ -26,15 +26,18 @@ def interfaces_file(number, *, starts=True):
 def listings(number, flags=WORKING):
     """Return the output of ``ip`` by its command. ``flags`` are those of eth1, or None if it is missing."""
     cards = []
+    routes = "default via 10.9.0.254 dev eth0\n"
     for name, subnet, card_flags in (("eth0", "10.9.0", WORKING), ("eth1", "10.0.0", flags)):
         if card_flags is not None:
             address = {"family": "inet", "local": f"{subnet}.{number}", "prefixlen": 24, "scope": "global"}
             addresses = [address] if card_flags else []
             cards.append({"ifname": name, "flags": card_flags, "mtu": 1500, "addr_info": addresses})
+        if card_flags:
+            routes += f"{subnet}.0/24 dev {name} proto kernel scope link src {subnet}.{number}\n"
     return {
         "ip -j -d -s -s link show": json.dumps(cards),
         "ip -j address show": json.dumps(cards),
-        "ip route show table all": "default via 10.9.0.254 dev eth0\n",
+        "ip route show table all": routes,
     }
 
 

@@ -21,7 +21,8 @@ class Remedy:
     """A remedy. ``fault`` breaks the ``site``, and ``correct`` and ``mistaken`` edit the broken site.
 
     ``steps`` is the order of the rollout, if it is given. ``precautions`` lists the files for which
-    ``check-change`` reports a precaution that the user must accept.
+    ``check-change`` reports a precaution that the user must accept. ``probe`` is the output of a multicast
+    test of the broken site. It is given if the fault depends on an unverified default of a switch.
     """
 
     name: str
@@ -31,8 +32,9 @@ class Remedy:
     mistaken: Sequence[Edit]
     steps: Sequence[str] = ()
     precautions: Sequence[str] = ()
+    probe: str = ""
 
-    def write(self, edits: Sequence[Edit], folder: Path) -> tuple[Path, Path]:
+    def write(self, edits: Sequence[Edit], folder: Path, *, with_probe: bool = False) -> tuple[Path, Path]:
         """Write the broken site and an edited copy of it, and return both folders."""
         old = shutil.copytree(self.site, folder / "old")
         for edit in self.fault:
@@ -40,7 +42,19 @@ class Remedy:
         new = shutil.copytree(old, folder / "new")
         for edit in edits:
             edit(Files(new))
+        if with_probe and self.probe:
+            (old / "omping.txt").write_text(self.probe)
         return old, new
+
+
+def _lossy_omping(*peers: str) -> str:
+    """Return the summary of a ten-minute omping test in which multicast stops after 260 s."""
+    times = "min/avg/max/std-dev = 0.103/0.126/0.217/0.011"
+    lines = []
+    for peer in peers:
+        lines.append(f"{peer} :   unicast, xmt/rcv/%loss = 600/600/0%, {times}\n")
+        lines.append(f"{peer} : multicast, xmt/rcv/%loss = 600/260/56% (seq>=2 56%), {times}\n")
+    return "".join(lines)
 
 
 def _from_example(version: str) -> Edit:
@@ -53,6 +67,7 @@ def _remove(pattern: str) -> Edit:
 
 # Proxmox VE on a Juniper EX. The cluster is in VLAN 20, and the guests are in VLAN 30.
 _PROXMOX = LAYOUTS / "pve5-multicast"
+_PROXMOX_PROBE = _lossy_omping("10.49.20.12", "10.49.20.13")
 _NO_EX_QUERIER = sub("ex2200.conf", r"^set protocols igmp interface .*\n", "")
 _EX_UPLINK = """\
 set interfaces ge-0/0/23 description "{neighbour}"
@@ -123,6 +138,7 @@ def _on_bridge(port: str, lines: str) -> Edit:
 
 # Pacemaker on CentOS, in VLAN 20. db1 and db2 are connected to sw1, and db3 is connected to sw2.
 _CENTOS = LAYOUTS / "centos-multicast"
+_CENTOS_PROBE = _lossy_omping("10.50.20.12", "10.50.20.13")
 _NODES_BY_SWITCH = {"sw1": ("db1", "db2"), "sw2": ("db3",)}
 
 
@@ -350,6 +366,7 @@ REMEDIES = (
         fault=[_NO_EX_QUERIER],
         correct=[sub("ex2200.conf", "igmp-snooping vlan all$", r"\g<0> disable")],
         mistaken=[append("ex2200.conf", "set protocols igmp-snooping vlan guests disable\n")],
+        probe=_PROXMOX_PROBE,
     ),
     Remedy(
         name="no-snooping-on-cisco",
@@ -357,6 +374,7 @@ REMEDIES = (
         fault=_CATALYSTS_WITHOUT_QUERIER,
         correct=[_on_catalyst("sw*.cfg", "no ip igmp snooping")],
         mistaken=[_on_catalyst("sw*.cfg", "no ip igmp snooping vlan 30")],
+        probe=_CENTOS_PROBE,
     ),
     Remedy(
         name="no-snooping-on-brocade",
@@ -364,6 +382,7 @@ REMEDIES = (
         fault=_two_switches(_FASTIRON),
         correct=[sub("sw*.cfg", r"^ip multicast passive\n", "")],
         mistaken=[sub("sw1.cfg", r"^ip multicast passive\n", "")],
+        probe=_CENTOS_PROBE,
     ),
     Remedy(
         name="no-snooping-on-netgear",
@@ -397,6 +416,7 @@ REMEDIES = (
         mistaken=[_NEXT_VERSION, sub("corosync.conf", r"ringnumber: 0\n", r"\g<0>    transport: udpu\n")],
         steps=_FULL_STOP,
         precautions=["corosync.conf"],
+        probe=_PROXMOX_PROBE,
     ),
     Remedy(
         name="udpu-in-cluster-conf",
@@ -407,5 +427,6 @@ REMEDIES = (
         mistaken=[_NEXT_CMAN_VERSION, _cman_transport("udp")],
         steps=_FULL_STOP,
         precautions=["cluster.conf"],
+        probe=_PROXMOX_PROBE,
     ),
 )

@@ -42,7 +42,7 @@ def test_safe_step_and_its_rollback_are_rehearsed(tmp_path):
 def test_lab_finds_a_slow_fault_that_the_needs_miss(tmp_path, monkeypatch):
     monkeypatch.setattr(MulticastDelivery, "outcome", lambda *_: ConnectionOutcome())
     old, new = with_querier("ash").write(tmp_path / "old"), with_querier("fir").write(tmp_path / "new")
-    monkeypatch.setattr(Rehearser, "_alternatives", lambda *_, **__: ())
+    monkeypatch.setattr(Rehearser, "_each_alternative", lambda _: ())
 
     result = rehearse(old, new, step=["apply ash", "apply fir"], fencing="none")
 

@@ -35,7 +35,7 @@ def test_layout_passes_the_restart_of_a_node(layout):
 
 
 # The seeds are a harmless and a harmful change, each with unicast and with multicast.
-@pytest.mark.parametrize("seed", [19, 4, 11, 17])
+@pytest.mark.parametrize("seed", [19, 4, 11, 59])
 def test_lab_and_predictions_state_the_expected_health(seed, tmp_path):
     record = run_case(seed, tmp_path, lab=True)
 

@@ -35,7 +35,7 @@ def test_remedy_heals_the_broken_cluster(remedy, tmp_path):
 
 
 def test_mistaken_remedy_fails(remedy, tmp_path):
-    old, new = remedy.write(remedy.mistaken, tmp_path)
+    old, new = remedy.write(remedy.mistaken, tmp_path, with_probe=True)
 
     result = rehearse(old, new, step=remedy.steps)
 

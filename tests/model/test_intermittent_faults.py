@@ -139,7 +139,7 @@ def test_veth_pair_is_supported_if_attached_to_a_bridge(tmp_path, command, port,
 
 
 @pytest.mark.slow
-def test_a_filter_that_began_later_is_only_partly_reproduced(tmp_path):
+def test_stale_membership_of_a_filtered_node_does_not_contradict_the_model(tmp_path):
     rules = "*filter\n:INPUT ACCEPT [0:0]\n[90:9000] -A INPUT -p udp -m udp --dport 5405 -j DROP\nCOMMIT\n"
     item = {"commands/iptables-save.txt": ("iptables-save -c", rules)}
     views = {"n1": ("n1", "n2"), "n2": ("n1", "n2"), "n3": NODES}
@@ -151,7 +151,7 @@ def test_a_filter_that_began_later_is_only_partly_reproduced(tmp_path):
         configuration=switch(),
         within_s=60,
     )
-    assert report.reproduction.status == "partly-reproduced"
+    assert report.reproduction.status == "reproduced"
 
 
 def test_a_second_link_is_simulated_if_the_node_list_has_names(tmp_path):

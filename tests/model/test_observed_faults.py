@@ -89,7 +89,7 @@ def faults(*paths):
         ({QUORUM: status((1, 2))}, "nodes are missing"),
         ({QUORUM: status((1, 2), expected=2)}, "nodes are missing"),
         ({QUORUM: status(expected=4)}, "lacks some of its votes"),
-        ({QUORUM: status(expected=4, flags="Qdevice"), "corosync-qdevice-tool -s": NO_DEVICE}, "vote"),
+        ({QUORUM: status(flags="Qdevice"), "corosync-qdevice-tool -s": NO_DEVICE}, "gives no vote"),
         ({LINKS: LINK_DOWN}, "link 0 is down"),
         ({QUORUM: "Cannot initialize CMAP service\n"}, "corosync is not running"),
     ],

@@ -23,9 +23,17 @@ def test_remedy_heals_the_broken_cluster(remedy, tmp_path):
 
 
 def test_mistaken_remedy_fails(remedy, tmp_path):
-    old, new = remedy.write(remedy.mistaken, tmp_path)
+    old, new = remedy.write(remedy.mistaken, tmp_path, with_probe=True)
 
     report = check_change(old, new, require_healthy=True, lab=False)
 
     assert report.status == "failed", report.verdict
     assert quorum_health(report) == ("broken", "broken")
+
+
+def test_mistaken_remedy_without_evidence_is_unverified_only_if_a_default_decides(remedy, tmp_path):
+    old, new = remedy.write(remedy.mistaken, tmp_path)
+
+    report = check_change(old, new, require_healthy=True, lab=False)
+
+    assert report.status == ("unverified" if remedy.probe else "failed"), report.verdict

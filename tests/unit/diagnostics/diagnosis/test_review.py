@@ -30,6 +30,8 @@ LABELS = {
     "ReversePathDrops.is_cumulative",
 }
 """Fields that only identify or describe their fact in the listing. Their values cannot indicate a fault."""
+READ_AS_CONTEXT = {(f.ClusterSeen, "qdevice"), (f.Snooping, "querier_address")}
+"""Fields that rules read in order to interpret other facts. No rule finds a fault in their own values."""
 
 
 def complaints():
@@ -90,7 +92,7 @@ def test_every_field_is_evaluated_or_reported(monkeypatch):
     declared = {(kind, field.name) for kind in TYPES for field in fields(kind)}
     ignored = {f"{kind.__name__}.{name}" for kind, name in declared - evaluated - NOT_EVALUATED.keys()}
     assert {name for name in ignored if not name.endswith((".at", ".where"))} == LABELS
-    assert NOT_EVALUATED.keys() <= declared - evaluated
+    assert NOT_EVALUATED.keys() - READ_AS_CONTEXT <= declared - evaluated
 
 
 def test_a_field_that_no_rule_reads_is_named():

@@ -127,6 +127,7 @@ def test_predicted_stall_counts_as_reproduced(tmp_path, fault, settings, mtu, ke
     files = write_site(tmp_path, switch_text(NXOS, **fault), settings, mtu)
     case = diagnose_case(files, lab=False, within_s=120)
     assert (case.report.causes[0].key, case.report.fix.is_verified) == (key, True)
-    assert [step.commands[1] for step in case.report.fix.steps] == [command]
+    (step,) = case.report.fix.steps
+    assert command in step.commands
     (expectation,) = yaml.safe_load(case.as_scenario())["variants"]["fault"]["expect"]
     assert "at_least" in expectation["longest_pause"]

@@ -163,14 +163,14 @@ def test_accepted_loss_of_redundancy_does_not_cover_a_balancing_bond(tmp_path, m
     assert check_change(old, new, **options).status == status
 
 
-@pytest.mark.parametrize(("delay_s", "is_doubted"), [(0.05, False), (2.0, True)])
-def test_delay_that_corosync_can_notice_is_an_assumption(delay_s, is_doubted):
+@pytest.mark.parametrize(("at_s", "delay_s", "is_doubted"), [(30, 0.05, False), (30, 2, True), (0, 2, False)])
+def test_noticeable_delay_during_the_steps_is_an_assumption(at_s, delay_s, is_doubted):
     result = rehearse(LAYOUTS / "homelab-single-nic", step=["restart corosync on pve1"], lab=False)
-    late = HostDisturbance(at_s=1.0, what="late", late_s=delay_s)
+    late = HostDisturbance(at_s=at_s, what="late", late_s=delay_s)
     plan = plan_of(result.runbook.trial.scenario.sections)
     history = SimpleNamespace(plan=plan, impaired_until=lambda _: [late])
 
-    loaded = replace(result, unapplied=(), assumptions=tuple(load_assumptions(history)))
+    loaded = replace(result, unapplied=(), assumptions=tuple(load_assumptions(history, first_step_s=24)))
 
     assert codes(loaded) == ({AssumptionCode.HOST_LOAD} if is_doubted else set())
 

@@ -188,6 +188,7 @@ class Lab:
         unexplained_s = self._loop.now() - began_s - self._joining.patience_s
         late_s = max(unexplained_s, learning_s) - _SETTLES_IN_S
         self._loop.worst_late_s = max(self._loop.worst_late_s, late_s)
+        self._report_lateness()
 
     def run_timeline(self) -> None:
         """Run the traffic and the timeline until the end of the scenario."""
@@ -394,6 +395,9 @@ class Lab:
         if drops > self._backlog_drops:
             lost, self._backlog_drops = drops - self._backlog_drops, drops
             self._emit(HostDisturbance(at_s=self._clock.now(), what="backlog", count=lost))
+        self._report_lateness()
+
+    def _report_lateness(self) -> None:
         if self._loop.worst_late_s > min(_LATE_REAL_S, _LATE_SCENARIO_S / self._clock.speed):
             late_s, self._loop.worst_late_s = self._loop.worst_late_s, 0.0
             self._emit(

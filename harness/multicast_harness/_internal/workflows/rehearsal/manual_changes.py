@@ -36,11 +36,7 @@ def may_lose_quorum_midway(name: str, before: SiteState, after: SiteState) -> bo
     keeping_quorum = assessment_of(before).membership.quorate & assessment_of(after).membership.quorate
     if not keeping_quorum:
         return False
-    if (
-        uses_multicast(before)
-        and _count_multicast_changes(old, new) > 1
-        and not _only_starts_queriers(old, new)
-    ):
+    if uses_multicast(before) and _count_multicast_changes(old, new) > 1 and not _has_safe_order(old, new):
         return True  # Snooping may be enabled before its querier, for example.
     blocked = frozenset(_interrupted_vlans(name, before, new))
     shut_down = _with_ports_shut_down(old, new)
@@ -51,10 +47,19 @@ def may_lose_quorum_midway(name: str, before: SiteState, after: SiteState) -> bo
     return not keeping_quorum <= worst.membership.quorate
 
 
-def _only_starts_queriers(old: Switch, new: Switch) -> bool:
-    """Return whether the runbook has commands for the multicast settings, and these only start queriers."""
+def _has_safe_order(old: Switch, new: Switch) -> bool:
+    """Return whether the runbook has commands for the multicast settings, and none of them stops a group.
+
+    Each command must start a querier, or concern a VLAN whose snooping the commands have already disabled.
+    """
     steps = multicast_steps(old, new)
-    return bool(steps) and all(step.kind in _QUERIER_KINDS for step in steps)
+    flooded_vlans = set()
+    for step in steps:
+        if step.kind is Kind.SNOOPING_OFF:
+            flooded_vlans.add(step.vlan)
+        elif step.kind not in _QUERIER_KINDS and step.vlan not in flooded_vlans:
+            return False
+    return bool(steps)
 
 
 def _with_ports_shut_down(old: Switch, new: Switch) -> Switch:

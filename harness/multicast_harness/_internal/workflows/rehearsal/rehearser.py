@@ -256,9 +256,8 @@ class Rehearser:
             failed_start = describe_failed_start(history, 0.0, observed_start.slot.end_s)
             reason = failed_start or observed_start.needs[QUORUM].reason
             return replace(trial, error=f"the replica is not healthy before the first step: {reason}")
-        observed_trial = replace(
-            trial, results=results, is_rehearsed=True, assumptions=tuple(_lab_assumptions(history))
-        )
+        assumptions = (*load_assumptions(history, observed_start.slot.end_s), *_lab_assumptions(history))
+        observed_trial = replace(trial, results=results, is_rehearsed=True, assumptions=assumptions)
         return self._with_unmet_needs(observed_trial)
 
     def _with_unmet_needs(self, trial: ProcedureTrial) -> ProcedureTrial:
@@ -285,7 +284,6 @@ def _lacks_quorum(result: StepResult) -> bool:
 
 def _lab_assumptions(history: History) -> Iterator[Assumption]:
     """Yield the assumptions of a run, without references to its temporary scenario file."""
-    yield from load_assumptions(history)
     plan = history.plan
     for entry in (*plan.assumptions, *Selector(history).defaults_of_run()):
         is_temporary = Path(entry.file).name == plan.file.name
