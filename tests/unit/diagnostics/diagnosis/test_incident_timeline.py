@@ -350,6 +350,14 @@ def test_occasional_ring_formation_is_not_a_fault(seconds):
     assert (case.keys, case.unexplained) == ([], ())
 
 
+@pytest.mark.parametrize(("pause_s", "is_trigger"), [(99, True), (130, False)])
+def test_pause_after_a_ring_has_failed_to_receive_is_not_the_trigger(pause_s, is_trigger):
+    entries = [paused(pause_s, 4500), (100, "[TOTEM ] FAILED TO RECEIVE"), *formed(135, 9, "left: 2 3", "1")]
+    entries.sort(key=lambda entry: entry[0])
+    (incident,) = collected(n1=[*reformed(), *entries]).timeline.incidents
+    assert (incident.scope is Scope.PAUSE) == is_trigger
+
+
 def test_ring_formation_after_each_pause_is_attributed_to_the_pauses():
     seconds = range(100, 200, 20)
     case = collected(n1=[*(paused(second, 4500) for second in seconds), *reformed(*seconds)])

@@ -8,11 +8,16 @@ import pytest
 from figures import pair
 from multicast_harness._internal.diagnostics.diagnosis import diagnose
 from multicast_harness._internal.diagnostics.diagnosis.causes import KNOWN_CAUSES, Cause
+from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import Interface
 from multicast_harness._internal.diagnostics.diagnosis.facts import (
     Fact,
     Family,
+    Filtered,
     GroupJoined,
     GroupReported,
+    HostAddress,
+    HostFilter,
     InterfaceMtu,
     Members,
     QuerierSeen,
@@ -28,6 +33,26 @@ UPLINK = InterfaceMtu(where="hv1", interface="eth1", mtu=1500, bridge="cloudbr1"
 
 def found(key: str, *facts: Fact) -> Cause | None:
     return next((cause for cause in diagnose(facts) if cause.key == key), None)
+
+
+@pytest.mark.parametrize(("master", "is_kept"), [("br9", True), ("", False)])
+def test_querier_of_a_bridge_counts_only_if_the_bridge_has_a_port(master, is_kept):
+    querier = Snooping(where="br9 of n1", family=Family.IGMP, on=True, querier=True, linux=True)
+    facts = (
+        *pair("n1", "10.9.0.2", 260),
+        HostAddress(where="n1", address="10.9.0.1/24", interface="eth0"),
+        Interface(where="n1", name="br9", kind="bridge"),
+        Interface(where="n1", name="eth1", master=master),
+        querier,
+    )
+    assert (querier in FactIndex(facts).facts) == is_kept
+
+
+@pytest.mark.parametrize("has_querier", [True, False])
+def test_firewall_that_drops_the_queries_of_a_known_querier_rules_out_a_missing_querier(has_querier):
+    firewall = HostFilter(where="n1", drops=Filtered.IGMP, words="-A INPUT -p igmp -j DROP")
+    facts = (*pair("n1", "n2", range(1, 261)), firewall, replace(SWITCH, querier=has_querier))
+    assert (found("snooping-without-querier", *facts) is None) == has_querier
 
 
 # --- how long members last ---------------------------------------------------------------------------------

@@ -45,6 +45,13 @@ def passes(made, packet, direction=Direction.IN):
     return made.evaluate(direction, packet).passes
 
 
+@pytest.mark.parametrize(("target", "is_supported"), [("LOG", True), ("ACCEPT", False)])
+def test_rate_limit_is_supported_only_in_a_chain_that_changes_no_packet(target, is_supported):
+    rules = ("-N limited", f"-A limited -m limit --limit 3/min -j {target}", "-A INPUT -j limited")
+    commands = [command for text in rules for command in read_rules("iptables", text)]
+    assert (not problems(commands)) == is_supported
+
+
 def test_without_rules_there_is_no_firewall():
     assert HostFirewall.of(()) is None
 
