@@ -55,7 +55,7 @@ check: lint types imports test ## Run the lint, types, imports and test targets
 schema: $(STAMP) ## Generate the JSON Schema that editors use
 	@$(BIN)/python -m multicast_harness._internal.scenario.schema
 
-faults: $(STAMP) ## Generate docs/guides/faults.md from the descriptions in the scenario files
+faults: $(STAMP) ## Generate docs/reference/faults.md from the descriptions in the scenario files
 	@$(BIN)/python -m multicast_harness._internal.scenario.faults
 
 vocabulary: $(STAMP) ## Generate the list of words that anonymised reports may contain

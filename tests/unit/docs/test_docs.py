@@ -159,7 +159,7 @@ def test_commands_exist(document):
 
 @pytest.mark.slow
 def test_fault_catalogue_lists_every_file_and_variant():
-    catalogue = (ROOT / "docs/guides/faults.md").read_text(encoding="utf-8")
+    catalogue = (ROOT / "docs/reference/faults.md").read_text(encoding="utf-8")
     for path in files([ROOT / "scenarios"]):
         name = path.name.removesuffix(".scenario.yaml")
         entry = re.search(rf"^### {re.escape(name)}\n(.*?)(?=^#|\Z)", catalogue, re.DOTALL | re.MULTILINE)

@@ -30,7 +30,7 @@ variants:
 
 @pytest.mark.slow
 def test_committed_fault_catalogue_is_current() -> None:
-    shipped = (ROOT / "docs/guides/faults.md").read_text(encoding="utf-8")
+    shipped = (ROOT / "docs/reference/faults.md").read_text(encoding="utf-8")
     assert shipped == render_catalogue(ROOT / "scenarios"), "run: make faults"
 
 

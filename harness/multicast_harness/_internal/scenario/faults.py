@@ -1,4 +1,4 @@
-"""Generate the fault catalogue, ``docs/guides/faults.md``, from the descriptions in the scenario files.
+"""Generate the fault catalogue, ``docs/reference/faults.md``, from the descriptions in the scenario files.
 
 Run ``python -m multicast_harness._internal.scenario.faults [PAGE]`` to write the page. Each scenario folder
 represents one cause of faults. The index is built from the symptoms listed in the files, and each file gets
@@ -56,14 +56,14 @@ This page is generated from the files in `scenarios/`. To change it, edit those 
 
 Look up your symptom in the table, then run the scenario that most closely matches your network. `mcast run`
 runs the scenario in a lab, and `mcast predict` simulates it without a lab. Both commands accept the paths on
-this page from any working directory. All times are given in [scenario time](../reference/glossary.md).
+this page from any working directory. All times are given in [scenario time](glossary.md).
 
 Each scenario has several variants. A *fault* variant reproduces the problem, a *fix* variant resolves it,
 and a *control* variant provides a baseline for comparison. If a variant overrides settings of the base
 scenario, the overrides follow its description. To run a single variant, pass `FILE::VARIANT`. To run all
 fault variants, use `pytest scenarios/ -m fault`.
 
-The behaviour of each vendor's switch is defined by its [profile](../reference/platforms.md).
+The behaviour of each vendor's switch is defined by its [profile](platforms.md).
 `mcast check FILE` lists the profile values that have not been confirmed by a source.
 """
 
@@ -197,4 +197,4 @@ def main(file: Path) -> None:
 
 
 if __name__ == "__main__":
-    main(Path(sys.argv[1]) if len(sys.argv) > 1 else Path("docs/guides/faults.md"))
+    main(Path(sys.argv[1]) if len(sys.argv) > 1 else Path("docs/reference/faults.md"))
