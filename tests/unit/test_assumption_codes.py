@@ -55,7 +55,11 @@ def test_source_creates_every_assumption_with_a_code():
 
 
 def test_reference_lists_every_code_under_its_kind():
-    rows = re.findall(r"(?m)^\| `([a-z-]+)` \| `([a-z-]+)` \|", REFERENCE.read_text(encoding="utf-8"))
+    rows = []
+    for section in REFERENCE.read_text(encoding="utf-8").split("\n### Kind ")[1:]:
+        kind = section.split("`")[1]
+        for cell in re.findall(r"(?m)^\| (`.+?`) \|", section):
+            rows += [(code, kind) for code in re.findall(r"`(.+?)`", cell)]
     of_any_kind = {AssumptionCode.UNSPECIFIED, AssumptionCode.TRUNCATED}
     assert dict(rows) == {code.value: code.kind.value for code in AssumptionCode if code not in of_any_kind}
 
