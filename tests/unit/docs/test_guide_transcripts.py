@@ -1,5 +1,8 @@
 """Run the commands of the manual that need no lab. tests/lab/test_tutorial.py follows the other pages."""
 
+import shutil
+from pathlib import Path
+
 import pytest
 from multicast_harness import load
 
@@ -8,6 +11,7 @@ from tests.transcripts import follow, matches, save_files
 pytestmark = pytest.mark.usefixtures("warm_python")
 
 TUTORIAL = "docs/guides/tutorial.md"
+SUPPORT_REQUEST = Path(__file__).parents[1] / "ingest/outputs/samples/mail.txt"
 EXIT_CODES = {
     "docs/guides/audit.md": [1],
     "docs/guides/check-change.md": [0, 0, 0, 1],
@@ -24,6 +28,12 @@ def test_transcripts_match_output(page, tmp_path):
     save_files("README.md", tmp_path)
     save_files(TUTORIAL, tmp_path)
     assert follow(page, tmp_path, with_labs=False) == EXIT_CODES[page]
+
+
+@pytest.mark.slow
+def test_diagnosing_guide_matches_output(tmp_path):
+    shutil.copy(SUPPORT_REQUEST, tmp_path / "complaint.txt")
+    assert follow("docs/guides/diagnosing.md", tmp_path, with_labs=False) == [1, 1, 7]
 
 
 @pytest.mark.slow
