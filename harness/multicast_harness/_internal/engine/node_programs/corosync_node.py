@@ -56,6 +56,11 @@ _SHUTDOWN_S = 0.5
 _PRIVATE = ("/run", "/dev/shm", "/var/lib/corosync", "/etc/corosync")  # noqa: S108  replaced by private mounts
 _NICE = -20
 _PR_SET_TIMERSLACK, _TIMER_SLACK_NS = 29, 2_000_000
+_KEEP_HEAP = {"MALLOC_TRIM_THRESHOLD_": str(64 << 20), "MALLOC_MMAP_THRESHOLD_": str(8 << 20)}
+"""The settings with which a daemon keeps the memory that it frees (mallopt(3)).
+
+Corosync would otherwise grow and shrink its heap for each message, and page faults are slow in virtual time.
+"""
 _NUMBER_BYTES = 4
 _MAX_HOST_NAME_LENGTH = 64
 _SIOCSIFFLAGS, _IFF_UP = 0x8914, 1
@@ -449,6 +454,7 @@ def main(arguments: list[str]) -> int:
     """Run a node or the quorum server, and return the exit status."""
     role, argument = arguments
     os.environ["PATH"] = "/usr/sbin:/usr/bin:/sbin:/bin"
+    os.environ.update(_KEEP_HEAP)
     with suppress(PermissionError):  # qnetd starts before the lab raises its priority
         os.setpriority(os.PRIO_PROCESS, 0, _NICE)
     resource.setrlimit(resource.RLIMIT_MEMLOCK, (0, 0))

@@ -73,6 +73,7 @@ def serve(machine: Path) -> None:
     """Run the guest kernel's jobs, each in a separate process, until the kernel is stopped."""
     mount("proc", "/proc", "proc")
     mount("sysfs", "/sys", "sysfs")
+    gc.disable()  # imports create many objects and little garbage
     # The lab module reads /proc. Importing it here saves each lab the import.
     import_module("multicast_harness._internal.engine.netns.lab")
     import_module("multicast_harness._internal.engine.netns.linux.userns")
@@ -82,6 +83,7 @@ def serve(machine: Path) -> None:
     if first.has_programs():  # import once per kernel instead of once per lab
         import_module("multicast_harness._internal.engine.virtual.guest_programs")
     gc.freeze()
+    gc.enable()
     own = os.open("/proc/self/ns/pid", os.O_RDONLY | os.O_CLOEXEC)
     for number in count(_save_kernel()):
         job, following = Job.of(machine, number), Job.of(machine, number + 1)

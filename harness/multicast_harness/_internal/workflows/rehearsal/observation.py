@@ -25,7 +25,7 @@ from multicast_harness._internal.workflows.needs.assessment import Assessment, N
 from multicast_harness._internal.workflows.needs.catalogue import QUORUM, QUORUM_DEVICE
 from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses
-from multicast_harness._internal.workflows.procedures.ordering.assessments import assessment_of, link_needs
+from multicast_harness._internal.workflows.procedures.ordering.assessments import link_needs
 from multicast_harness._internal.workflows.procedures.ordering.safety import (
     Harm,
     predict_harm,
@@ -36,7 +36,7 @@ from multicast_harness._internal.workflows.procedures.ordering.steps import Step
 from multicast_harness._internal.workflows.procedures.ordering.switch_commands import predict_interruption
 from multicast_harness._internal.workflows.rehearsal.lab_daemon import has_hidden_split
 from multicast_harness._internal.workflows.rehearsal.network import uses_multicast
-from multicast_harness._internal.workflows.rehearsal.scenario import RehearsalScenario
+from multicast_harness._internal.workflows.rehearsal.scenario import RehearsalScenario, may_flap
 from multicast_harness._internal.workflows.rehearsal.schedule import Slot, new_ring_s
 
 _Period = tuple[float, float]
@@ -154,7 +154,7 @@ class Observer:
     def _health(self, slot: Slot) -> RunHealth:
         """Measure the health of the cluster just before a step is checked."""
         state = slot.transition.after
-        recovery_s = new_ring_s(state) if _may_flap(state) else _RECOVERY_S
+        recovery_s = new_ring_s(state) if may_flap(state) else _RECOVERY_S
         length_s = self._availability.regular_s + recovery_s
         from_s = max(slot.at_s, slot.check_s - length_s)
         names = {node: node for node in self._cluster.hosts}
@@ -187,7 +187,7 @@ class Observer:
         """Return the nodes that work just before a step is checked. No node works during a split brain."""
         state, health = slot.transition.after, self._health(slot)
         working = {node for node in state.running if health.is_working(node)}
-        is_flapping = _may_flap(state) and health.symptom.is_stalled
+        is_flapping = may_flap(state) and health.symptom.is_stalled
         if is_flapping or self._is_split(slot, working):
             return set()
         return working
@@ -489,11 +489,6 @@ class Observer:
 def _configured_links(links: Iterable[DownLink], state: SiteState) -> frozenset[DownLink]:
     """Return the links that exist in a state, without those that later steps add."""
     return frozenset(link for link in links if link.link in link_addresses(state.config, link.peer))
-
-
-def _may_flap(state: SiteState) -> bool:
-    """Return whether a node misses multicast, so that the others form new rings between quiet periods."""
-    return uses_multicast(state) and not assessment_of(state).membership.is_whole
 
 
 def _longest_s(periods: Mapping[str, Sequence[_Period]], nodes: Iterable[str]) -> float:

@@ -114,6 +114,8 @@ class RehearsalOutcome:
 class Rehearser:
     """Predicts procedures, and then rehearses them. ``can_fence`` enables real fencing.
 
+    ``is_virtual`` is true if the labs will run in virtual time.
+
     ``run`` only predicts until ``use_labs`` is called. A second call reuses all searches and predictions.
     """
 
@@ -123,11 +125,13 @@ class Rehearser:
         given: RolloutProcedure | None,
         *,
         can_fence: bool,
+        is_virtual: bool,
         accepts_degraded: bool,
         on_progress: Callable[[str], None],
     ) -> None:
         self._parser, self._given, self._on_progress = parser, given, on_progress
         self._can_fence, self._accepts_degraded = can_fence, accepts_degraded
+        self._is_virtual = is_virtual
         self._start = parser.old
         self._runs: ScenarioRuns | None = None
         self._predictions: dict[tuple[str, ...], ProcedureTrial] = {}
@@ -222,7 +226,8 @@ class Rehearser:
         slots = schedule(start, transitions, MulticastTimers(network), ends_with_restarts=not is_rollback)
         # The fencing software runs for the whole scenario or not at all.
         is_always_armed = all(slot.transition.after.can_fence for slot in slots)
-        scenario = RehearsalScenario(slots, network, fences=self._can_fence and is_always_armed)
+        fences = self._can_fence and is_always_armed
+        scenario = RehearsalScenario(slots, network, fences=fences, is_virtual=self._is_virtual)
         results = tuple(predict(slots, scenario.assessments))
         trial = ProcedureTrial(
             procedure=procedure, scenario=scenario, results=results, is_rollback=is_rollback

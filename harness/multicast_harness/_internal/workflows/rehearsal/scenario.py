@@ -41,6 +41,10 @@ from multicast_harness._internal.workflows.rehearsal.schedule import (
     Slot,
 )
 from multicast_harness._internal.workflows.rehearsal.switch_outages import outage_steps
+from multicast_harness._internal.workflows.rehearsal.token_limits import (
+    idle_rotation_section,
+    pacing_commands,
+)
 from multicast_harness._internal.workflows.replica.kernel_state.daemon_files import (
     COROSYNC,
     lab_corosync_file,
@@ -80,13 +84,19 @@ class _TimedAction(NamedTuple):
 
 
 class RehearsalScenario:
-    """The scenario for a schedule. With ``fences``, the fencing software runs and resets the nodes."""
+    """The scenario for a schedule. With ``fences``, the fencing software runs and resets the nodes.
 
-    def __init__(self, slots: Sequence[Slot], network: RehearsalNetwork, *, fences: bool) -> None:
+    ``is_virtual`` is true if the scenario will run in virtual time.
+    """
+
+    def __init__(
+        self, slots: Sequence[Slot], network: RehearsalNetwork, *, fences: bool, is_virtual: bool
+    ) -> None:
         self.slots, self._network, self.fences = slots, network, fences
         self._states = [slot.transition.after for slot in slots]
         self.assessments = [assessment_of(state) for state in self._states]
         self._setting = self._states[0].setting
+        self._paces_token = is_virtual and any(may_flap(state) for state in self._states)
         ever_running: set[str] = set()
         for state in self._states:
             ever_running.update(state.running)
@@ -163,6 +173,9 @@ class RehearsalScenario:
         for name, node in network["nodes"].items():
             is_router = name in start.hosts and start.hosts[name].is_router
             setup = _setup_commands(node["nics"], is_router=is_router)
+            if self._paces_token and name in self.nodes:
+                for card in node["nics"]:
+                    setup += pacing_commands(card, len(self.nodes))
             block_names = self._record_change(name, start, label="start", setup=setup)
             node["linux"] = OneLine(managed=False, state=list(block_names))
             if name in self.nodes:
@@ -174,7 +187,7 @@ class RehearsalScenario:
     def _cluster(self) -> Section:
         """Return the traffic entry that runs corosync."""
         start = self._states[0]
-        # Each message causes 30 token rotations, which determine the cost of a large or long rehearsal.
+        # Each message causes several token rotations, which determine the cost of a large or long rehearsal.
         is_large = len(self.nodes) > SMALL_CLUSTER
         is_expensive = is_large or any(uses_multicast(state) for state in self._states)
         section: Section = {
@@ -335,6 +348,7 @@ class RehearsalScenario:
     def _record_file(self, config: ClusterConfig) -> str:
         """Store the block and the assumptions of a corosync.conf, and return the name of the block."""
         text, omissions = lab_corosync_file(config)
+        text += idle_rotation_section(config)
         self.assumptions |= dict.fromkeys(omissions)
         if text not in self._block_names_by_text:
             block_name = f"corosync-conf-{len(self._block_names_by_text) + 1}"
@@ -376,6 +390,11 @@ class RehearsalScenario:
         for names in final_probes_by_need.values():
             for name in names:
                 yield OneLine(connects=name, at=duration(end_s))
+
+
+def may_flap(state: SiteState) -> bool:
+    """Return whether a node misses multicast, so that the others form new rings between quiet periods."""
+    return uses_multicast(state) and not assessment_of(state).membership.is_whole
 
 
 def _corosync_starts(slot: Slot, offset_s: float) -> Iterator[_TimedAction]:

@@ -79,7 +79,9 @@ def run_rehearsal(
     progress = _ProgressReporter(on_progress)
     why_derived = _why_fencing_is_derived(rollout.parser.old, lab.backend)
     is_sound = request.end_state.exit_code is not ExitCode.FAILED
-    request, rehearser, predicted = _predict(request, progress.announce, can_fence=not why_derived)
+    request, rehearser, predicted = _predict(
+        request, progress.announce, can_fence=not why_derived, is_virtual=lab.backend == backends.VIRTUAL
+    )
     if lab.backend and request.cabling_doubt is not None and request.cabling_doubt.harmless is not None:
         cause = "a lab would test only one of the possible sites"
         lab = _LabChoice(obstacles=(_only_predicted(cause, request.cabling_doubt.remedy),))
@@ -121,7 +123,7 @@ def run_rehearsal(
 
 
 def _predict(
-    request: RehearsalRequest, on_progress: Callable[[str], None], *, can_fence: bool
+    request: RehearsalRequest, on_progress: Callable[[str], None], *, can_fence: bool, is_virtual: bool
 ) -> tuple[RehearsalRequest, Rehearser, RehearsalOutcome]:
     """Predict a rollout, and add the doubt about its cabling to the request.
 
@@ -134,6 +136,7 @@ def _predict(
             rollout.parser,
             rollout.given,
             can_fence=can_fence,
+            is_virtual=is_virtual,
             accepts_degraded=request.end_state.accepts_degraded,
             on_progress=on_progress,
         )
