@@ -9,6 +9,7 @@ from multicast_harness._internal.cli import execute
 from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.procedures.instructions.model import CommandKind
+from multicast_harness._internal.workflows.procedures.instructions.path_checks import interrupted_cards
 
 from tests.unit.workflows.rehearsal import switch_effect_sites as sites
 from tests.unit.workflows.rehearsal.switch_effect_sites import BOND, JUMBO, SINGLE, catalyst, nexus, routeros
@@ -56,9 +57,25 @@ def test_new_spanning_tree_mode_cuts_off_ports_without_portfast(predict):
 
 
 def test_new_spanning_tree_mode_does_not_interrupt_edge_ports(predict):
-    (step,) = predict(catalyst(mode="pvst"), catalyst()).runbook.steps
+    result = predict(catalyst(mode="pvst"), catalyst())
 
+    (step,) = result.runbook.steps
     assert step.result.slot.phases == ()
+    assert len(result.open_doubts) == 1  # Only because no lab has run.
+
+
+def test_offered_procedure_names_the_requested_restart_that_it_omits(predict):
+    result = predict(catalyst(), catalyst("vlan 30"), step=["apply ash", "restart ash"])
+
+    assert not result.runbook.trial.is_safe
+    assert result.procedure.trial.procedure.title.endswith("ash")
+
+
+def test_reload_interrupts_the_cards_of_the_switch(predict):
+    result = predict(catalyst(OLDER), catalyst(f"{OLDER}\nsystem mtu jumbo 9000"), step=WHOLE_SWITCH)
+
+    (step,) = result.runbook.steps
+    assert {card.host for card in interrupted_cards(step.result.slot.transition)} == {"n1", "n2", "n3"}
 
 
 def test_description_and_new_vlan_interrupt_nothing_and_raise_no_doubt(predict):

@@ -541,6 +541,8 @@ def _check_access_lists(path: _Path, packet: Packet) -> None:
         for port, acl in ((ingress, ingress.acl_in), (egress, egress.acl_out)):
             if acl is not None and denies_packet(acl.entries, packet):
                 reason = f"the access list {acl.name} of {port.title} denies {describe_packet(packet)}"
+                if packet.destination.is_multicast:
+                    reason += f" to {packet.destination}"
                 raise _Undeliverable(reason, is_guess=port.is_guess)
 
 

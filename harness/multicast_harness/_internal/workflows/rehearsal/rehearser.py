@@ -14,6 +14,7 @@ from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.errors import HostError, HostRefusedError, RuleRejectedError, ScenarioError
 from multicast_harness._internal.site.cluster import Program
+from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.needs.assessment import NeedResult
 from multicast_harness._internal.workflows.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.needs.delivery import Health
@@ -27,7 +28,7 @@ from multicast_harness._internal.workflows.procedures.ordering.procedures import
     RolloutProcedure,
     find_rollback,
 )
-from multicast_harness._internal.workflows.procedures.ordering.steps import with_undo_versions
+from multicast_harness._internal.workflows.procedures.ordering.steps import StepAction, with_undo_versions
 from multicast_harness._internal.workflows.procedures.ordering.syntax import StepParser
 from multicast_harness._internal.workflows.rehearsal.given_steps import with_shared_copy
 from multicast_harness._internal.workflows.rehearsal.known_limits import load_assumptions
@@ -174,7 +175,7 @@ class Rehearser:
             is_acceptable = alternative.is_order or is_repair
             if given is None and is_acceptable:
                 return replace(outcome, main=trial)
-            return replace(outcome, offered=trial)
+            return replace(outcome, offered=_with_omissions(trial, given))
         return outcome
 
     def rehearse_rollbacks(self, trial: ProcedureTrial) -> dict[int, ProcedureTrial]:
@@ -276,6 +277,25 @@ class Rehearser:
             elif not self._accepts_degraded:
                 lost_redundancy.append(need)
         return replace(trial, unmet=(*outages, *lost_redundancy))
+
+
+def _with_omissions(offered: ProcedureTrial, given: RolloutProcedure | None) -> ProcedureTrial:
+    """Name the devices that the user's steps turn off, but an offered procedure does not, in its title."""
+    if given is None:
+        return offered
+    procedure = offered.procedure
+    omitted = sorted(_powered_off(given) - _powered_off(procedure))
+    if not omitted:
+        return offered
+    title = f"{procedure.title}, without turning off {join_names(omitted)}"
+    return replace(offered, procedure=replace(procedure, title=title))
+
+
+def _powered_off(procedure: RolloutProcedure) -> set[str]:
+    devices: set[str] = set()
+    for transition in procedure.transitions:
+        devices.update(transition.step.devices(StepAction.POWER_OFF))
+    return devices
 
 
 def _lacks_quorum(result: StepResult) -> bool:

@@ -8,6 +8,7 @@ from functools import cached_property
 
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.text import join_names
+from multicast_harness._internal.workflows.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.procedures.instructions.model import CommandBlock, Instructions
 from multicast_harness._internal.workflows.procedures.instructions.shell import Preamble
@@ -132,7 +133,11 @@ class RunbookStep:
             margin_s = max(0.0, result.fencing.margin_s)
             parts.append(f"{margin_s:.0f} s of margin before fencing")
         if result.during:
-            titles = [result.needs[name].title for name in result.during]
+            # A safe step keeps the quorum, because the interruption ends before the token times out.
+            titles = [
+                "the cluster's messages" if name == QUORUM and not result.harm else result.needs[name].title
+                for name in result.during
+            ]
             parts.append(f"briefly interrupts {join_names(titles)}")
         if parts:
             return "; ".join(parts)

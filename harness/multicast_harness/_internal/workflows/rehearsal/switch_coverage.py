@@ -61,7 +61,20 @@ def traffic_lines(old: SiteState, new: SiteState) -> set[Place]:
         before, after = old.switches[name].configuration, new.switches[name].configuration
         if before is not after:
             places.update(_multicast_lines(before, after, new.setting.vlans))
+            places.update(_tree_protocol_lines(new, before, after))
     return places
+
+
+def _tree_protocol_lines(state: SiteState, *versions: Configuration) -> Iterator[Place]:
+    """Yield the lines that select the spanning tree protocol, if the ports of all cards are known.
+
+    A rehearsal blocks the ports whose tree restarts, and these may be none if all of them are edge ports.
+    """
+    if any(cable.is_guess or not cable.port for cable in state.cables.values()):
+        return
+    for configuration in versions:
+        if line_number := configuration.device.tree.lines.get("protocol"):
+            yield configuration.ledger.source, line_number
 
 
 def _known_ports(state: SiteState) -> list[tuple[str, str]]:

@@ -41,6 +41,9 @@ def _restarted_cards(transition: StepTransition) -> set[Card]:
     cards: set[Card] = set()
     for phase in list_phases(transition):
         cards |= phase.state.outage.cards
+        for card in transition.after.switching.port_of:
+            if transition.after.cables[card].switch in phase.state.off - transition.after.off:
+                cards.add(card)  # Its switch reloads.
     return cards
 
 
