@@ -83,6 +83,11 @@ class NodeFirewall:
                 return False
         return not self._gaps
 
+    @property
+    def has_rate_limit(self) -> bool:
+        """Whether the rate of packets can decide if they pass."""
+        return any(rules.ruleset.has_rate_limit for rules in self._filters)
+
     def decide(self, direction: Direction, packet: Packet) -> Decision:
         """Return whether a packet passes. If its interface is empty, it may use any interface but lo."""
         if (direction, packet) not in self._decisions:

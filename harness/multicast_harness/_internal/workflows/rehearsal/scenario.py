@@ -348,7 +348,7 @@ class RehearsalScenario:
     def _record_file(self, config: ClusterConfig) -> str:
         """Store the block and the assumptions of a corosync.conf, and return the name of the block."""
         text, omissions = lab_corosync_file(config)
-        text += idle_rotation_section(config)
+        text += idle_rotation_section(config, self._states)
         self.assumptions |= dict.fromkeys(omissions)
         if text not in self._block_names_by_text:
             block_name = f"corosync-conf-{len(self._block_names_by_text) + 1}"

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.linux_commands import LinuxCommand, parse_command
+from multicast_harness._internal.workflows.needs.state import SiteState
 
 _IDLE_ROTATIONS = 8
 """The rotations after the last message, which are 30 by default.
@@ -17,15 +20,20 @@ _OVERHEAD_BYTES = 10_000
 """The bytes that are added to the size of each packet, so that a byte rate limits the number of packets."""
 
 
-def idle_rotation_section(config: ClusterConfig) -> str:
+def idle_rotation_section(config: ClusterConfig, states: Sequence[SiteState]) -> str:
     """Return the section of corosync.conf that makes a ring hold its token soon after the last message.
 
-    The result is empty if the site has changed any setting that counts rotations.
+    The result is empty if the number of rotations matters, because the file has a setting that counts them,
+    or because a firewall limits the rate of packets in any state of the rollout.
     """
     times = config.times
     counts = (times.seqno_unchanged_const, times.miss_count_const, times.fail_recv_const)
     if any(count is not None for count in counts):
         return ""
+    for state in states:
+        firewalls = (state.firewall(host) for host in state.hosts)
+        if any(firewall and firewall.has_rate_limit for firewall in firewalls):
+            return ""
     return f"totem {{\n  seqno_unchanged_const: {_IDLE_ROTATIONS}\n}}\n"
 
 

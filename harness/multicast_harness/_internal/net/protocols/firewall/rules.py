@@ -277,6 +277,7 @@ class Ruleset:
     def __init__(self, tables: Tables, *others: Tables) -> None:
         named = [table for some in (tables, *others) for table in some.items()]
         self._bases: dict[tuple[int, str], tuple[tuple[Chain, dict[str, Chain]], ...]] = {}
+        self._tables = [chains for _, chains in named]
         self._table_keys = {id(chains): key for key, chains in named}
         self._uses_conntrack = {
             version: any(_uses_conntrack(some, families) for some in (tables, *others))
@@ -293,6 +294,17 @@ class Ruleset:
                 ]
                 found.sort(key=lambda base: (base[0].priority, -base[0].born))
                 self._bases[version, hook] = tuple(found)
+
+    @property
+    def has_rate_limit(self) -> bool:
+        """Whether any rule that does more than log or count depends on the rate of packets."""
+        for chains in self._tables:
+            for chain in chains.values():
+                for rule in chain.rules:
+                    is_limited = any(match.kind is MatchKind.RATE for match in rule.unknown_matches)
+                    if is_limited and rule.action is not Action.NOTHING:
+                        return True
+        return False
 
     def evaluate(
         self,
