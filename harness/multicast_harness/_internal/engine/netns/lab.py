@@ -188,7 +188,6 @@ class Lab:
         unexplained_s = self._loop.now() - began_s - self._joining.patience_s
         late_s = max(unexplained_s, learning_s) - _SETTLES_IN_S
         self._loop.worst_late_s = max(self._loop.worst_late_s, late_s)
-        self._report_lateness()
 
     def run_timeline(self) -> None:
         """Run the traffic and the timeline until the end of the scenario."""
@@ -204,6 +203,8 @@ class Lab:
         self._tools.start()
         if self._programs is not None:
             self._programs.start()
+        # Timers that became due during the set-up fire first. Their delay does not concern any step.
+        self._loop.call_at(self._clock.real(0.0), self._report_lateness)
         for action in self._plan.actions:
             self._loop.call_at(self._clock.real(action.at_s), partial(self._act, action))
         self._start_bulk()
