@@ -26,10 +26,10 @@ from multicast_harness._internal.engine.common.priority import can_raise_priorit
 from multicast_harness._internal.engine.runner import sensitivity
 from xdist.remote import Producer
 
+from support.processes.warm_python import serve
 from tests.scheduling import ALONE, COMPUTING, OverlapScheduling
 from tests.selection import PARTS, QUICK, Selection
 from tests.skip_summary import write_skip_summary
-from tests.warm_python import serve
 
 settings.register_profile("busy", deadline=None, derandomize=True)
 settings.load_profile("busy")
@@ -159,7 +159,7 @@ def _warm_python_command() -> Iterator[Path]:
 
 @pytest.fixture
 def warm_python(_warm_python_command: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Make ``sys.executable`` start with its imports already done. See ``tests.warm_python`` for limits."""
+    """Make ``sys.executable`` start with its imports done. ``support.processes.warm_python`` has limits."""
     monkeypatch.setattr(sys, "executable", str(_warm_python_command))
 
 

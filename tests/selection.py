@@ -14,6 +14,7 @@ from xdist.workermanage import WorkerController
 
 QUICK, SLOW, LAB = "quick", "slow", "lab"
 PARTS = {"all": (QUICK, SLOW, LAB), "quick": (QUICK,), "remaining": (SLOW, LAB)}
+_LAB_FOLDER = Path(__file__).with_name(LAB)
 
 
 def kind_of(item: pytest.Item) -> str:
@@ -23,7 +24,7 @@ def kind_of(item: pytest.Item) -> str:
 
 def may_have_remaining_tests(module: Path) -> bool:
     """Return whether a module is in ``tests/lab``, or its source contains the marker ``slow`` or ``lab``."""
-    if module.parent.name == LAB:
+    if module.is_relative_to(_LAB_FOLDER):
         return True
     source = module.read_text(encoding="utf-8")
     return f"mark.{SLOW}" in source or f"mark.{LAB}" in source

@@ -1,10 +1,10 @@
 """Measure how accurately ``mcast calibrate`` recovers the settings of a switch.
 
-python benchmarks/accuracy/calibration.py emulated [--first 0]
-python benchmarks/accuracy/calibration.py faults [--count 300] [--first 0]
-python benchmarks/accuracy/calibration.py clocks [--count 300] [--first 0]
-python benchmarks/accuracy/calibration.py limits [--count 300] [--first 0]
-python benchmarks/accuracy/calibration.py real [--count 30] [--first 0] [--kind ovs] [--loss 2] [--scale 0.2]
+python -m benchmarks.accuracy.calibration emulated [--first 0]
+python -m benchmarks.accuracy.calibration faults [--count 300] [--first 0]
+python -m benchmarks.accuracy.calibration clocks [--count 300] [--first 0]
+python -m benchmarks.accuracy.calibration limits [--count 300] [--first 0]
+python -m benchmarks.accuracy.calibration real [--count 30] [--first 0] [--kind ovs] [--loss 2] [--scale 0.2]
 
 ``emulated`` calibrates every built-in profile on a simulated clock: by default, with snooping, and with its
 querier. ``faults`` adds 2% frame loss and a random fault to a random profile. ``clocks`` gives a switch
@@ -31,13 +31,12 @@ from pathlib import Path
 from random import Random
 
 from calibration_cases import scenarios
-from calibration_cases.switches import KINDS, RandomSwitch
 from multicast_harness._internal.scenario import profiles
 from multicast_harness._internal.workflows.calibration.inference import Finding, infer
 
-sys.path.insert(0, str(Path(__file__).parents[2]))
-from tests import emulated_bench
-from tests.emulated_bench import Conditions, EmulatedSwitch, observable, true_values, wrong_values
+from benchmarks.accuracy.calibration_cases.switches import KINDS, RandomSwitch
+from support.fakes import emulated_bench
+from support.fakes.emulated_bench import Conditions, EmulatedSwitch, observable, true_values, wrong_values
 
 CONFIGURATIONS = {
     "default": {},

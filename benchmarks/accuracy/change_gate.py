@@ -1,13 +1,14 @@
 """Measure how well ``mcast check-change`` separates harmful configuration changes from harmless ones.
 
-    python benchmarks/accuracy/change_gate.py [--seed 1] [--count N] [--platform NAME] [--edit NAME] [--quick]
-    python benchmarks/accuracy/change_gate.py [--seed 1] --write cisco-ios:4 FOLDER
+    python -m benchmarks.accuracy.change_gate [--seed 1] [--count N] [--platform NAME] [--edit NAME] [--quick]
+    python -m benchmarks.accuracy.change_gate [--seed 1] --write cisco-ios:4 FOLDER
 
 Each case is a healthy site and an edit that is harmful or harmless by construction. The edits and the reasons
-for their labels are in ``change_gate_cases/edits.toml``. The benchmark fails if a harmful edit passes, if any
-case causes an internal error, if fewer than 90% of the harmful edits fail with the right line, or if fewer
-than 98% of the harmless edits pass. A failure has the right line if it names at least one line, and only
-lines that the harmful edit changes. ``--quick`` has too few cases for the 90% requirement and omits it.
+for their labels are in ``support/changes/labelled_edits/edits.toml``. The benchmark fails if a harmful edit
+passes, if any case causes an internal error, if fewer than 90% of the harmful edits fail with the right line,
+or if fewer than 98% of the harmless edits pass. A failure has the right line if it names at least one line,
+and only lines that the harmful edit changes. ``--quick`` has too few cases for the 90% requirement and omits
+it.
 """
 
 from __future__ import annotations
@@ -27,10 +28,8 @@ from pathlib import Path
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.errors import ExitCode
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-
-from benchmarks.accuracy.change_gate_cases.cases import Case, every_edit, generate, make_case
-from benchmarks.accuracy.change_gate_cases.sites import EDITS, PLATFORMS
+from support.changes.labelled_edits.cases import Case, every_edit, generate, make_case
+from support.changes.labelled_edits.sites import EDITS, PLATFORMS
 
 OUTCOMES = {0: "passed", 1: "failed", 7: "unverified", 4: "rejected"}
 COLUMNS = (*OUTCOMES.values(), "wrong line", "error")
@@ -117,7 +116,7 @@ def format_report(results: Sequence[Result], seed: int) -> str:
     ]
     if lines:
         reproduce = (
-            f"To reproduce one: python benchmarks/accuracy/change_gate.py --seed {seed} --write CASE FOLDER"
+            f"To reproduce one: python -m benchmarks.accuracy.change_gate --seed {seed} --write CASE FOLDER"
         )
         lines = ["Misclassified cases:", *sorted(lines), reproduce, ""]
     header = " " * 27 + "".join(f"{column:>12}" for column in COLUMNS)

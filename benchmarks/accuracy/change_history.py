@@ -1,6 +1,6 @@
 """Score ``mcast check-change`` on labelled commits from the history of real networks.
 
-    python benchmarks/accuracy/change_history.py FOLDER [--clones CLONES] [--jobs N] [--quiet]
+    python -m benchmarks.accuracy.change_history FOLDER [--clones CLONES] [--jobs N] [--quiet]
 
 FOLDER has one subfolder for each commit:
 

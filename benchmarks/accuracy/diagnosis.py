@@ -1,8 +1,8 @@
 """Measure how often "mcast diagnose" names the fault that was injected into a real corosync cluster.
 
-python benchmarks/accuracy/diagnosis.py [--seeds 0-12] [--jobs 12]     record labs and score them
-python benchmarks/accuracy/diagnosis.py --keep FOLDER --seeds 0-129    only record the labs that FOLDER lacks
-python benchmarks/accuracy/diagnosis.py --score FOLDER [--seeds 3,7]   only score
+python -m benchmarks.accuracy.diagnosis [--seeds 0-12] [--jobs 12]     record labs and score them
+python -m benchmarks.accuracy.diagnosis --keep FOLDER --seeds 0-129    only record the labs that FOLDER lacks
+python -m benchmarks.accuracy.diagnosis --score FOLDER [--seeds 3,7]   only score
 
 Each seed generates a site with Linux bridges as switches, and either one fault or none. "mcast collect" runs
 on every node, and "mcast diagnose --no-lab" receives only the archives and the switch configurations. A lab
@@ -32,21 +32,15 @@ from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT))
-
-from benchmarks.accuracy.diagnosis_cases import scoring  # noqa: E402
+from benchmarks.accuracy.diagnosis_cases import scoring
+from support import REPOSITORY
+from support.seeds import parse_seeds
 
 _ATTEMPTS, _LAB_TIMEOUT_S = 3, 400
 _START_INTERVAL_S = 1.5
 """The time between the starts of two labs. Starting the daemons takes much of a lab's CPU time."""
 _TOOLS = ("corosync", "corosync-qdevice", "corosync-qnetd", "nft", "iptables", "unshare", "nsenter")
 _starting = threading.Lock()
-
-
-def parse_seeds(text: str) -> list[int]:
-    ranges = [part.split("-") for part in text.split(",")]
-    return [seed for ends in ranges for seed in range(int(ends[0]), int(ends[-1]) + 1)]
 
 
 def _run_lab(seed: int, folder: Path) -> str:
@@ -57,7 +51,7 @@ def _run_lab(seed: int, folder: Path) -> str:
     command += ["-m", "benchmarks.accuracy.diagnosis_cases.recording", str(seed), str(folder)]
     try:
         result = subprocess.run(
-            command, cwd=ROOT, capture_output=True, text=True, timeout=_LAB_TIMEOUT_S, check=False
+            command, cwd=REPOSITORY, capture_output=True, text=True, timeout=_LAB_TIMEOUT_S, check=False
         )
     except subprocess.TimeoutExpired:
         return "the lab timed out"

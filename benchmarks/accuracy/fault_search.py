@@ -1,6 +1,6 @@
 """Measure how quickly the fault search finds five bugs that are planted in a small Raft implementation.
 
-    python benchmarks/accuracy/fault_search.py --seeds 1-10 --cores 2
+    python -m benchmarks.accuracy.fault_search --seeds 1-10 --cores 2
 
 The program is ``fault_search_cases/replica.c``. The benchmark needs a C compiler and a kernel for virtual
 time. Each search runs alone in a new process, with the default settings and one job per core.
@@ -31,6 +31,8 @@ from functools import partial
 from pathlib import Path
 
 from multicast_harness import Budget, Faults, Lab, Nemesis, Node, replay_faults, search_faults
+
+from support.seeds import parse_seeds
 
 SOURCE = Path(__file__).parent / "fault_search_cases" / "replica.c"
 SEQUENCE_BUGS = ("recovery-keeps-old-entries", "checksum-not-restored")
@@ -105,7 +107,7 @@ def replay(saved: list[tuple[str, str]]) -> dict:
 def in_new_process(call: tuple) -> dict:
     """Call ``search`` or ``replay`` in a new process, and add its real time to the result."""
     began_s = time.monotonic()
-    command = [sys.executable, __file__, "--call", json.dumps(call)]
+    command = [sys.executable, "-m", __spec__.name, "--call", json.dumps(call)]
     output = subprocess.run(command, stdout=subprocess.PIPE, check=True).stdout
     return json.loads(output) | {"real_s": time.monotonic() - began_s}
 
@@ -189,14 +191,9 @@ def replay_saved(arguments: argparse.Namespace) -> bool:
     return met
 
 
-def seed_range(text: str) -> range:
-    first, _, last = text.partition("-")
-    return range(int(first), int(last or first) + 1)
-
-
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    parser.add_argument("--seeds", type=seed_range, default="1-10", metavar="FIRST-LAST")
+    parser.add_argument("--seeds", type=parse_seeds, default="1-10", help="seeds and ranges, such as 1-10,15")
     parser.add_argument("--cores", type=int, default=2, help="the number of jobs in each search")
     parser.add_argument("--parts", nargs="+", choices=PARTS, default=PARTS)
     parser.add_argument("--bugs", nargs="+", choices=BUGS, default=BUGS)

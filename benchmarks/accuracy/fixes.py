@@ -1,6 +1,6 @@
 """Compare the fixes that `mcast fix` finds for the faults in scenarios/ with the fixes in the scenario files.
 
-python benchmarks/accuracy/fixes.py [--only two-switches] [--within 60]
+python -m benchmarks.accuracy.fixes [--only two-switches] [--within 60]
 
 For each fault, the search must satisfy the delivery, cluster and tool expectations of a fix variant in the
 same file. Each row shows the number of changes in the smallest fix found, the number of changes in the file's

@@ -1,8 +1,8 @@
 """Measure how often "mcast diagnose" reports a healthy cluster with a real systemd and journal as healthy.
 
-python benchmarks/accuracy/healthy_clusters.py [--seeds 0-11]     record clusters and score them
-python benchmarks/accuracy/healthy_clusters.py --keep FOLDER      only record the clusters that FOLDER lacks
-python benchmarks/accuracy/healthy_clusters.py --score FOLDER     only score
+python -m benchmarks.accuracy.healthy_clusters [--seeds 0-11]     record clusters and score them
+python -m benchmarks.accuracy.healthy_clusters --keep FOLDER      only record the clusters that FOLDER lacks
+python -m benchmarks.accuracy.healthy_clusters --score FOLDER     only score
 
 Any 12 consecutive seeds cover the same 12 kinds of cluster: two to four nodes with knet, udpu or multicast,
 with and without a quorum device or a second link, when new and after reboots, a restart of corosync, a join
@@ -29,13 +29,11 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-
-from benchmarks.accuracy.diagnosis import parse_seeds
 from benchmarks.accuracy.diagnosis_cases.lab import LabError
 from benchmarks.accuracy.diagnosis_cases.scoring import diagnose
 from benchmarks.accuracy.systemd_nodes.recording import CASES, record
 from benchmarks.accuracy.systemd_nodes.sandbox import find_missing_prerequisite
+from support.seeds import parse_seeds
 
 _INTERRUPTED = 130
 

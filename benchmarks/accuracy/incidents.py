@@ -1,11 +1,11 @@
 """Measure how often "mcast diagnose" explains and replays an incident that ended before the collection.
 
-python benchmarks/accuracy/incidents.py [--seeds 0-8]                  run all stages; keep no files
-python benchmarks/accuracy/incidents.py generate FOLDER --seeds 0-39   store the input and truth for new seeds
-python benchmarks/accuracy/incidents.py score FOLDER [--seeds 3,7]     run the diagnosis on the stored input
-python benchmarks/accuracy/incidents.py remedy FOLDER [--seeds 3,7]    test each verified remedy in a new lab
-python benchmarks/accuracy/incidents.py report FOLDER                  evaluate the stored results again
-python benchmarks/accuracy/incidents.py refresh FOLDER                 collect the stored labs' logs again
+python -m benchmarks.accuracy.incidents [--seeds 0-8]                  run all stages; keep no files
+python -m benchmarks.accuracy.incidents generate FOLDER --seeds 0-39   store the input and truth for new seeds
+python -m benchmarks.accuracy.incidents score FOLDER [--seeds 3,7]     run the diagnosis on the stored input
+python -m benchmarks.accuracy.incidents remedy FOLDER [--seeds 3,7]    test each verified remedy in a new lab
+python -m benchmarks.accuracy.incidents report FOLDER                  evaluate the stored results again
+python -m benchmarks.accuracy.incidents refresh FOLDER                 collect the stored labs' logs again
 
 Each seed determines a cluster of 2 to 5 nodes and one trigger: a short flap on a port without portfast, a
 long carrier loss, a switch restart, a network restart, a removed address, a paused corosync, a crash, a
@@ -34,9 +34,6 @@ import tempfile
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-
-from benchmarks.accuracy.diagnosis import parse_seeds
 from benchmarks.accuracy.incident_cases import cases, remedies, scoring, stages
 from benchmarks.accuracy.replica import run_all
 from benchmarks.accuracy.replica_cases.stages import (
@@ -46,6 +43,7 @@ from benchmarks.accuracy.replica_cases.stages import (
     interrupted,
     load,
 )
+from support.seeds import parse_seeds
 
 _STAGES = ("all", "generate", "score", "remedy", "report", "refresh")
 _LABS_PER_CORE = 8

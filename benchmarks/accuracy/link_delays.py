@@ -1,6 +1,6 @@
 """Measure the accuracy of link delays in virtual time, and the cost of links that a test can impair.
 
-python benchmarks/accuracy/link_delays.py [--rounds 5]
+python -m benchmarks.accuracy.link_delays [--rounds 5]
 
 For each delay, the link of one node is impaired in both directions. The node then pings a peer behind an
 emulated switch, a Linux bridge and a router. Half of the increase in the round-trip time is the link's delay.

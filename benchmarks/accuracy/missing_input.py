@@ -1,7 +1,7 @@
 """Measure the verdicts of "mcast check-change" and "mcast rehearse --no-lab" if part of the input is missing.
 
-python benchmarks/accuracy/missing_input.py                 84 changes
-python benchmarks/accuracy/missing_input.py --count 200     more changes
+python -m benchmarks.accuracy.missing_input                 84 changes
+python -m benchmarks.accuracy.missing_input --count 200     more changes
 
 Each seed selects a layout and a model-labelled change of benchmarks/agreement/command_agreement.py. It then
 removes the port descriptions, replaces them with text that names no device, or removes the file of a switch
@@ -17,32 +17,25 @@ from __future__ import annotations
 
 import argparse
 import random
-import re
 import sys
 import tempfile
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
-from itertools import count
 from pathlib import Path
 
 from multicast_harness import check_change, rehearse
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-
-from benchmarks.agreement.command_agreement_cases.files import NAMES
-from benchmarks.agreement.command_agreement_cases.generator import Case, general_changes
-from benchmarks.agreement.command_agreement_cases.model import Health, Parameters
-from benchmarks.agreement.command_agreement_cases.multicast_changes import (
-    MULTICAST_LAYOUTS,
-    multicast_changes,
-)
+from support.changes.layout_changes.generator import Case, general_changes
+from support.changes.layout_changes.model import Health, Parameters
+from support.changes.layout_changes.multicast_changes import MULTICAST_LAYOUTS, multicast_changes
+from support.sites.editing import replace_descriptions
+from support.sites.layouts import NAMES
 
 RIGHT, UNVERIFIED, WRONG = "right", "unverified", "wrong"
 ALWAYS_WRONG = "wrong with the complete input too"
 NO_DESCRIPTIONS, OTHER_DESCRIPTIONS, NO_SWITCH = "no descriptions", "other descriptions", "no switch"
 _OMISSIONS = (NO_DESCRIPTIONS, NO_SWITCH, OTHER_DESCRIPTIONS)
-_DESCRIPTION = re.compile(r"""(description |comment=|(?<=\n   )name (?="pve))("[^"\n]*"|'[^'\n]*'|.*)""")
 _OTHER_TEXTS = ("srv{}", "ESX rack {}", "Proxmox {}", "patch panel B{}")
 _CODES_OF_MISSING_INPUT = frozenset({"generic-switch", "node-placement", "switch-link", "snooping-state"})
 
@@ -75,25 +68,6 @@ class Trial:
 def _switch_files(folder: Path) -> list[str]:
     files = [path.name for path in sorted(folder.iterdir()) if path.is_file()]
     return [name for name in files if name not in {"corosync.conf", "cluster.conf", "ceph.conf"}]
-
-
-def replace_descriptions(file: Path, texts: Sequence[str] = ()) -> None:
-    """Replace the port descriptions in a switch configuration with some texts in turn, or remove them."""
-    numbers = count(1)
-
-    def other_text(match: re.Match[str]) -> str:
-        number = next(numbers)
-        return f'{match[1]}"{texts[number % len(texts)].format(number)}"'
-
-    text = file.read_text()
-    if texts:
-        file.write_text(_DESCRIPTION.sub(other_text, text))
-        return
-    # RouterOS has other settings on the same line.
-    text = re.sub(r' comment=("[^"]*"|\S+)', "", text)
-    text = re.sub(r"^set \[[^]]*\]\n", "", text, flags=re.MULTILINE)
-    marked = _DESCRIPTION.sub("\0", text)
-    file.write_text("".join(line for line in marked.splitlines(keepends=True) if "\0" not in line))
 
 
 def generate(seed: int) -> Trial:

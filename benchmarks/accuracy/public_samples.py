@@ -1,6 +1,6 @@
 """Run the device output in the tests of other projects through the readers of ``mcast read``.
 
-python benchmarks/accuracy/public_samples.py FOLDER... [--part development|held-out] [--other-platforms]
+python -m benchmarks.accuracy.public_samples FOLDER... [--part development|held-out] [--other-platforms]
     [--switch-evidence] [--verbose]
 
 Each folder is a checkout of CiscoTestAutomation/genieparser, networktocode/ntc-templates, or
@@ -30,7 +30,8 @@ from pathlib import Path
 from multicast_harness._internal.diagnostics.diagnosis.facts import Fact
 from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput
 from multicast_harness._internal.ingest.outputs.read import read
-from sample_corpora import PROMPTS, SYSLOG, Sample, load_samples
+
+from benchmarks.accuracy.sample_corpora import PROMPTS, SYSLOG, Sample, load_samples
 
 _SNOOPING = {"Snooping", "QuerierSeen", "NoQuerier", "RouterPorts", "Members", "GroupReported", "GroupJoined"}
 _PORTS = {"PortTable", "DescribedPorts", "PortProblem", "TrunkLacks"}

@@ -1,13 +1,13 @@
 """Measure how often "mcast diagnose" turns a random fault into a scenario and names its cause.
 
-python benchmarks/accuracy/replica.py [--seeds 0-12]                  run all stages; keep no files
-python benchmarks/accuracy/replica.py generate FOLDER --seeds 0-129   store the input and truth for new seeds
-python benchmarks/accuracy/replica.py score FOLDER [--seeds 3,7]      run the diagnosis on the stored input
-python benchmarks/accuracy/replica.py replay FOLDER [--seeds 3,7]     check and run each saved scenario
-python benchmarks/accuracy/replica.py heal FOLDER [--seeds 3,7]       test each verified fix in a rebuilt lab
-python benchmarks/accuracy/replica.py report FOLDER                   evaluate the stored results again
-python benchmarks/accuracy/replica.py list FOLDER                     describe each stored lab on one line
-python benchmarks/accuracy/replica.py collect FOLDER                  rebuild the stored labs for new archives
+python -m benchmarks.accuracy.replica [--seeds 0-12]                  run all stages; keep no files
+python -m benchmarks.accuracy.replica generate FOLDER --seeds 0-129   store the input and truth for new seeds
+python -m benchmarks.accuracy.replica score FOLDER [--seeds 3,7]      run the diagnosis on the stored input
+python -m benchmarks.accuracy.replica replay FOLDER [--seeds 3,7]     check and run each saved scenario
+python -m benchmarks.accuracy.replica heal FOLDER [--seeds 3,7]       test each verified fix in a rebuilt lab
+python -m benchmarks.accuracy.replica report FOLDER                   evaluate the stored results again
+python -m benchmarks.accuracy.replica list FOLDER                     describe each stored lab on one line
+python -m benchmarks.accuracy.replica collect FOLDER                  rebuild the stored labs for new archives
 
 Each seed determines a corosync cluster and a kind of fault. For a fault on a node, a grammar generates random
 ip, bridge, tc, nft, iptables, ipset and sysctl commands. The other faults are in a switch, on a cable or on a
@@ -42,10 +42,8 @@ from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-
-from benchmarks.accuracy.diagnosis import parse_seeds
 from benchmarks.accuracy.replica_cases import plans, scoring, stages, summary
+from support.seeds import parse_seeds
 
 _STAGES = ("all", "generate", "score", "replay", "heal", "report", "list", "collect")
 _LABS_PER_CORE = 4

@@ -1,8 +1,8 @@
 """Measure whether "mcast rehearse" tells a correct procedure from a mistaken version of it.
 
-python benchmarks/accuracy/rollouts.py development           the ten procedures used in development
-python benchmarks/accuracy/rollouts.py held_out              the ten other procedures
-python benchmarks/accuracy/rollouts.py development -k add    only the procedures whose names contain "add"
+python -m benchmarks.accuracy.rollouts development           the ten procedures used in development
+python -m benchmarks.accuracy.rollouts held_out              the ten other procedures
+python -m benchmarks.accuracy.rollouts development -k add    only the procedures whose names contain "add"
 
 A pair is told apart if the correct version exits with 0 and the mistaken version with 1. The labs require
 corosync, its quorum device, Pacemaker and "mcast kernel build". The exit code is 1 if a mistaken version
@@ -21,9 +21,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-
-from benchmarks.accuracy.rollout_cases.model import Procedure
+from support.changes.procedures.model import Procedure
 
 _MCAST = str(Path(sys.executable).with_name("mcast"))
 _TARGET = 0.9
@@ -61,7 +59,7 @@ def main() -> int:
         "--no-lab", action="store_true", help="use only the model, for which a pass has exit code 7"
     )
     arguments = parser.parse_args()
-    module = importlib.import_module(f"benchmarks.accuracy.rollout_cases.{arguments.half}")
+    module = importlib.import_module(f"support.changes.procedures.{arguments.half}")
     procedures = [procedure for procedure in module.PROCEDURES if arguments.name in procedure.name]
     options, passed = (["--no-lab"], 7) if arguments.no_lab else ([], 0)
     with ExitStack() as stack:

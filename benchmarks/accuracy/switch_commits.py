@@ -1,6 +1,6 @@
 """Write the commands for real commits of switch configurations, and replay them in both directions.
 
-    python benchmarks/accuracy/switch_commits.py REPOSITORY... [--count N] [--skip N] [--verbose]
+    python -m benchmarks.accuracy.switch_commits REPOSITORY... [--count N] [--skip N] [--verbose]
 
 Each REPOSITORY is a Git repository that stores configurations of IOS, NX-OS, EOS, Junos or RouterOS. The
 repositories take turns, and each contributes its commits in the order of their hashes. A commit counts if it

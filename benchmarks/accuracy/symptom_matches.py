@@ -1,6 +1,6 @@
 """Measure how often the model of "mcast diagnose" reproduces the evidence of its own fault, and of another.
 
-python benchmarks/accuracy/symptom_matches.py [--seed 0] [--pairs 30] [--own 21]
+python -m benchmarks.accuracy.symptom_matches [--seed 0] [--pairs 30] [--own 21]
 
 A case combines the files of a three-node multicast cluster that has one fault with the logs and the status of
 a fault. The evidence is collected in a random phase of the break-up, and half of it includes omping. The logs
@@ -24,11 +24,9 @@ import tempfile
 from pathlib import Path
 from random import Random
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-
 import multicast_harness as mcast
 
-from tests.symptom_sites import NODES, PHASES, Evidence, Fault, write_case
+from support.sites.symptom_sites import NODES, PHASES, Evidence, Fault, write_case
 
 _OF_NETWORK = ("no-querier", "querier-in-other-vlan", "provider")
 _OF_NODE = ("igmp-dropped", "multicast-in-dropped", "multicast-out-dropped", "wrong-vlan")

@@ -3,7 +3,7 @@
 Many examples show a device's configuration before a task, the commands that the task sent, and the
 configuration afterwards. Pass clones of cisco.ios, cisco.nxos and arista.eos:
 
-    python benchmarks/accuracy/ticket_examples.py [--verbose] CLONE...
+    python -m benchmarks.accuracy.ticket_examples [--verbose] CLONE...
 
 An example is "exact" if the commands turn the first configuration into the second, "flagged" if they do not
 but a command is reported as uncertain, and "different" otherwise.

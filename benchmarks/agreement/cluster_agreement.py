@@ -1,9 +1,9 @@
 """Compare the model with the installed corosync on generated clusters and faults.
 
-python benchmarks/agreement/cluster_agreement.py record FOLDER --seeds 0-149 [--at-once 12]
-python benchmarks/agreement/cluster_agreement.py compare FOLDER [--seeds 0-59] [--transport knet]
+python -m benchmarks.agreement.cluster_agreement record FOLDER --seeds 0-149 [--at-once 12]
+python -m benchmarks.agreement.cluster_agreement compare FOLDER [--seeds 0-59] [--transport knet]
     [--against FOLDER]
-python benchmarks/agreement/cluster_agreement.py show FOLDER --seeds 17
+python -m benchmarks.agreement.cluster_agreement show FOLDER --seeds 17
 
 "record" runs the real corosync in namespaces, in real time, and stores each case and its runs in FOLDER. It
 skips the runs that FOLDER already contains. "compare" runs the model on the stored cases and lists the
@@ -37,8 +37,6 @@ from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.scenario.loader import load
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-
 from benchmarks.agreement.cluster_agreement_cases.comparison import (
     Differences,
     Trace,
@@ -47,6 +45,7 @@ from benchmarks.agreement.cluster_agreement_cases.comparison import (
     trace,
 )
 from benchmarks.agreement.cluster_agreement_cases.generator import TRANSPORTS, Case, generate
+from support.seeds import parse_seeds
 
 TARGET = 0.95
 REAL_RUNS, MODEL_RUNS = 3, 7
@@ -219,16 +218,11 @@ def show(case: Case, folder: Path) -> None:
                 print(f"{event.at_s:7.2f} {host} {type(event).__name__}", *details)
 
 
-def _seeds(text: str) -> list[int]:
-    bounds = [part.partition("-") for part in text.split(",")]
-    return [seed for first, _, last in bounds for seed in range(int(first), int(last or first) + 1)]
-
-
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("command", nargs="?", choices=("record", "compare", "show"))
     parser.add_argument("folder", nargs="?", type=Path)
-    parser.add_argument("--seeds", type=_seeds, help="seeds and ranges of seeds, such as 0-59,72")
+    parser.add_argument("--seeds", type=parse_seeds, help="seeds and ranges of seeds, such as 0-59,72")
     parser.add_argument("--transport", choices=TRANSPORTS)
     parser.add_argument("--at-once", type=int, default=12, help="number of labs to run in parallel")
     parser.add_argument("--against", type=Path, help="a second recording to use instead of the model")

@@ -1,6 +1,6 @@
 """Compare how faults affect the harness's cluster nodes and Debian's corosync in the same lab.
 
-python benchmarks/agreement/cluster_faults.py [--faults mute,deaf] [--at-once 4]
+python -m benchmarks.agreement.cluster_faults [--faults mute,deaf] [--at-once 4]
 
 Three nodes start at 1 s, and each sends ten messages per second. They run in real time with corosync's
 default timers. The fault is either injected at 5 s or present from the start. Each row shows the ring

@@ -1,6 +1,6 @@
 """Run the bundled cluster scenarios with the harness's cluster nodes and with Debian's corosync.
 
-python benchmarks/agreement/cluster_scenarios.py [--only wrong-port] [--at-once 8]
+python -m benchmarks.agreement.cluster_scenarios [--only wrong-port] [--at-once 8]
 
 The harness's nodes run in the model, as with `mcast predict scenarios/cluster`. The installed corosync runs
 in real-time labs, which takes twelve minutes in total with eight labs in parallel. Each row shows how many

@@ -1,11 +1,11 @@
 """Check that "mcast check-change" and "mcast rehearse" agree about the health of a change's end state.
 
-python benchmarks/agreement/command_agreement.py                          150 changes, with labs
-python benchmarks/agreement/command_agreement.py --seeds 0-20 --no-lab    only the two predictions
-python benchmarks/agreement/command_agreement.py --results run.jsonl      record each case, or resume a run
-python benchmarks/agreement/command_agreement.py --results run.jsonl --summary
+python -m benchmarks.agreement.command_agreement                          150 changes, with labs
+python -m benchmarks.agreement.command_agreement --seeds 0-20 --no-lab    only the two predictions
+python -m benchmarks.agreement.command_agreement --results run.jsonl      record each case, or resume a run
+python -m benchmarks.agreement.command_agreement --results run.jsonl --summary
 
-Each seed edits the files of a site in benchmarks/layouts, and every third change concerns multicast. The
+Each seed edits the files of a site in support/layouts, and every third change concerns multicast. The
 commands are "check-change --require-healthy", "rehearse --no-lab" and "rehearse". Each calls the end state
 healthy or not healthy, or leaves it undecided. A rollout without a safe order can have a healthy end state.
 
@@ -24,11 +24,10 @@ from collections.abc import Iterator, Sequence
 from concurrent.futures import ProcessPoolExecutor, as_completed
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-
 from benchmarks.agreement.command_agreement_cases.commands import LAB, run_commands
-from benchmarks.agreement.command_agreement_cases.generator import generate
 from benchmarks.agreement.command_agreement_cases.scoring import Record, meets_threshold, summary
+from support.changes.layout_changes.generator import generate
+from support.seeds import parse_seeds
 
 
 def run_case(seed: int, parent: Path, *, lab: bool) -> Record:
@@ -66,18 +65,10 @@ def _load(file: Path | None) -> dict[int, Record]:
     return {record.seed: record for record in records}
 
 
-def _parse_seeds(text: str) -> list[int]:
-    seeds: list[int] = []
-    for part in text.split(","):
-        first, _, last = part.partition("-")
-        seeds += range(int(first), int(last or first) + 1)
-    return seeds
-
-
 def _parse_arguments(argv: Sequence[str] | None) -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument(
-        "--seeds", type=_parse_seeds, default="0-149", help="seeds and ranges, such as 3,10-19"
+        "--seeds", type=parse_seeds, default="0-149", help="seeds and ranges, such as 3,10-19"
     )
     parser.add_argument("--jobs", type=int, default=1, help="the number of concurrent cases")
     parser.add_argument("--no-lab", action="store_true", help="compare only the two predictions")

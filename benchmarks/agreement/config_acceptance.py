@@ -1,6 +1,6 @@
 """Check that the harness and the installed corosync accept the same corosync.conf files.
 
-python benchmarks/agreement/config_acceptance.py [--cases 200] [--first-seed 0]
+python -m benchmarks.agreement.config_acceptance [--cases 200] [--first-seed 0]
 
 Each case changes up to four settings of a valid file, to valid or invalid values. Corosync runs in new
 network and mount namespaces, which requires root. The exit code is 1 if the two disagree about any file.

@@ -1,6 +1,6 @@
 """Run the commands of the README and the tutorial on the netns backend in a distribution's kernel.
 
-python benchmarks/agreement/distribution_kernel.py [--package FOLDER] [--keep FOLDER] [CASE ...]
+python -m benchmarks.agreement.distribution_kernel [--package FOLDER] [--keep FOLDER] [CASE ...]
 
 The kernel is Debian's user-mode-linux package, which has VLANs and bonds as loadable modules. Install it, or
 unpack it with `dpkg-deb -x` and pass the folder. Each case boots the kernel with this host's file system as
@@ -74,7 +74,7 @@ CASES = {
     "rollout": [
         Check("mcast rehearse examples/rollout/running examples/rollout/planned", 1, "Safe procedure")
     ],
-    "bond": [Check("mcast rehearse benchmarks/layouts/lacp-mikrotik --step 'restart pve1'", 0, "PASSED")],
+    "bond": [Check("mcast rehearse support/layouts/lacp-mikrotik --step 'restart pve1'", 0, "PASSED")],
 }
 
 # The kernel itself mounts /dev. This script is the guest's first process, and changes only the guest.

@@ -1,6 +1,6 @@
 """Compare the model's outages after link and switch failures with real STP, RSTP and LACP in virtual time.
 
-python benchmarks/agreement/failover_times.py [--seeds 0-99] [--jobs 2] [--folder FOLDER]
+python -m benchmarks.agreement.failover_times [--seeds 0-99] [--jobs 2] [--folder FOLDER]
 
 Each seed determines a network, its timers, one failure and the recovery from it. The model runs one variant,
 and a lab runs another in which the protocols are real: STP on Linux bridges, RSTP on Open vSwitch, or a bond
@@ -29,6 +29,8 @@ import yaml
 from multicast_harness import Outcome, run_scenario
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.engine.runner.stored_runs import load
+
+from support.seeds import parse_seeds
 
 FAULT_S = 10
 INTERVAL_S = 0.5
@@ -183,11 +185,6 @@ def compare(folder: Path, seed: int) -> tuple[str, bool, str]:
         f"{' '.join(worst)}: model {predicted[worst]:.1f} s, lab {observed[worst]:.1f} s"
     )
     return case.protocol, agrees, line
-
-
-def parse_seeds(text: str) -> range:
-    first, _, last = text.partition("-")
-    return range(int(first), int(last or first) + 1)
 
 
 def main() -> int:

@@ -1,6 +1,6 @@
 """Compare the fencing that the model computes with real Pacemaker, SBD and watchdogs in virtual time.
 
-python benchmarks/agreement/fencing.py [--seeds 0-49] [--jobs 2] [--folder FOLDER]
+python -m benchmarks.agreement.fencing [--seeds 0-49] [--jobs 2] [--folder FOLDER]
 
 Each seed determines a cluster of two to five nodes, a fencing policy with its timers, and one outage. The
 model predicts the outcome for each node, and a lab shows which nodes are reset. A case agrees if every node
@@ -26,6 +26,8 @@ from typing import Any
 
 import yaml
 from multicast_harness import Outcome, predict, run_scenario
+
+from support.seeds import parse_seeds
 
 FAULT_S = 35
 OBSERVED_S = {"pacemaker": 45, "sbd": 35, "proxmox": 85}
@@ -127,11 +129,6 @@ def compare(folder: Path, seed: int) -> tuple[str, str]:
 
 def describe(states: dict[str, str]) -> str:
     return ", ".join(f"{node} {state}" for node, state in states.items() if state != "safe") or "all safe"
-
-
-def parse_seeds(text: str) -> range:
-    first, _, last = text.partition("-")
-    return range(int(first), int(last or first) + 1)
 
 
 def main() -> int:

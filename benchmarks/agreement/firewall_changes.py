@@ -1,6 +1,6 @@
 """Compare ``mcast check-change`` with the kernel on random changes to iptables and nftables rule sets.
 
-    python benchmarks/agreement/firewall_changes.py [--pairs N] [--seed N] [--jobs N] [--keep FOLDER]
+    python -m benchmarks.agreement.firewall_changes [--pairs N] [--seed N] [--jobs N] [--keep FOLDER]
 
 Each version of a rule set is loaded with the installed tool in a new network namespace. About 1,000 packets
 are then sent to, from and through that namespace. The packets are a sample, so the kernel can drop more
@@ -22,8 +22,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from multicast_harness import check_change
 

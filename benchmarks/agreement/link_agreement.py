@@ -1,6 +1,6 @@
 """Compare three forms of the same bonded host on generated networks and faults.
 
-python benchmarks/agreement/link_agreement.py [--seeds 0-199] [--jobs 2] [--folder FOLDER]
+python -m benchmarks.agreement.link_agreement [--seeds 0-199] [--jobs 2] [--folder FOLDER]
 
 Each seed determines a bond with its options, one switch or two, MLAG, port delays, snooping, and one or two
 faults with their recovery. A third of the cases have a cluster with fencing. Each case runs in three forms:
@@ -35,8 +35,6 @@ from multicast_harness._internal.engine.runner.session import RunRequest
 from multicast_harness._internal.errors import ExitCode, HarnessError
 from multicast_harness._internal.plan.build import build_all
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-
 from benchmarks.agreement.link_agreement_cases.comparison import (
     Difference,
     Ending,
@@ -47,7 +45,7 @@ from benchmarks.agreement.link_agreement_cases.comparison import (
     observe,
 )
 from benchmarks.agreement.link_agreement_cases.generator import Case, format_scenario, generate
-from tests.parity.run import seeds_in
+from support.seeds import parse_seeds
 
 TARGET = 0.95
 FORMS = {"model": "model", "bond": "virtual", "linux": "virtual"}
@@ -138,7 +136,9 @@ def format_differences(differences: Sequence[Difference]) -> Iterator[str]:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    parser.add_argument("--seeds", type=seeds_in, default="0-199", help="seeds and ranges, such as 3,10-19")
+    parser.add_argument(
+        "--seeds", type=parse_seeds, default="0-199", help="seeds and ranges, such as 3,10-19"
+    )
     parser.add_argument("--jobs", type=int, default=2, help="number of labs to run in parallel")
     parser.add_argument("--folder", type=Path)
     options = parser.parse_args()

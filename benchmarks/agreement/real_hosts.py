@@ -1,9 +1,9 @@
 """Compare the model with real hosts that ifupdown2 has configured from generated interfaces files.
 
-python benchmarks/agreement/real_hosts.py [--kernel VERSION ...] [--count 200] [--jobs 2] [--keep FOLDER]
+python -m benchmarks.agreement.real_hosts [--kernel VERSION ...] [--count 200] [--jobs 2] [--keep FOLDER]
     [CASE ...]
 
-A case is a seed or the name of a row in tests/reference/cases.py. The default is all rows and the first 200
+A case is a seed or the name of a row in support/reference/cases.py. The default is all rows and the first 200
 seeds. Each case runs for 600 s in a User Mode Linux kernel, and through `mcast import` and `mcast predict`.
 The two agree if every pair of sender and receiver loses datagrams at the same times, give or take 20 s,
 after the first 45 s.
@@ -22,11 +22,9 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).parents[2]))
-
 from multicast_harness._internal.engine.kernels import cache
 
-from tests.reference import cases, comparison, machine, networks
+from support.reference import cases, comparison, machine, networks
 
 
 def compare(case: str, kernels: list[Path], folder: Path, *, lab: bool) -> list[tuple[str, bool, list[str]]]:

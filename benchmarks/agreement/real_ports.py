@@ -1,6 +1,6 @@
 """Compare the planner's broadcast domains with real VLAN-filtering bridges, VLAN interfaces and bonds.
 
-python benchmarks/agreement/real_ports.py [--count 100] [--first 0] [--kernel VERSION]
+python -m benchmarks.agreement.real_ports [--count 100] [--first 0] [--kernel VERSION]
 
 Each seed is a chain of three Linux bridges and six hosts, with random port modes, VLANs, tags, shut ports and
 bond modes. A User Mode Linux kernel builds it with iproute2, and every host sends one broadcast. The exit
@@ -23,8 +23,7 @@ import networkx
 from multicast_harness._internal.engine.kernels import cache
 from multicast_harness._internal.plan.build import build_all
 
-sys.path.insert(0, str(Path(__file__).parents[2]))
-from tests.reference import machine
+from support.reference import machine
 
 VLANS = (1, 10, 20)
 BRIDGES, HOSTS = ("a", "b", "c"), 6

@@ -1,8 +1,8 @@
 """Go from a fault to its runbook without editing a file, and follow the runbook in the broken cluster.
 
-python benchmarks/agreement/repairs.py                                 all faults
-python benchmarks/agreement/repairs.py --case 'further-*'              only the second set of 20 faults
-python benchmarks/agreement/repairs.py --case 'nexus-*' --results out
+python -m benchmarks.agreement.repairs                                 all faults
+python -m benchmarks.agreement.repairs --case 'further-*'              only the second set of 20 faults
+python -m benchmarks.agreement.repairs --case 'nexus-*' --results out
 
 Each fault is in the configuration files from which a lab starts. The benchmark runs "mcast collect" in the
 nodes, adds the switch configurations, and runs "mcast diagnose --write-fix" and the "mcast rehearse" command
@@ -27,8 +27,6 @@ import shlex
 import shutil
 import sys
 from pathlib import Path
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from benchmarks.agreement.runbook_cases import broken_sites
 from benchmarks.agreement.runbook_cases.faults import FAULTS, Fault

@@ -1,7 +1,7 @@
 """Check that tests of user programs produce byte-identical records in every run.
 
-python benchmarks/agreement/repeatability.py [--runs 50] [--loops 2] [EXAMPLE ...]
-python benchmarks/agreement/repeatability.py [--runs 50] [--loops 2] --failover [TEST ...]
+python -m benchmarks.agreement.repeatability [--runs 50] [--loops 2] [EXAMPLE ...]
+python -m benchmarks.agreement.repeatability [--runs 50] [--loops 2] --failover [TEST ...]
 
 Each run is a new pytest session with a new kernel for virtual time, while ``--loops`` busy loops compete for
 the CPUs. All runs use the same date. The output lists the number of distinct ``run.jsonl`` files of each
@@ -25,8 +25,6 @@ from collections import Counter, defaultdict
 from datetime import UTC, datetime, timedelta
 from itertools import zip_longest
 from pathlib import Path
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from multicast_harness._internal.engine.runner.folder import RECORDS
 

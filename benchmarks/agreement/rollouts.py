@@ -1,7 +1,7 @@
 """Compare "mcast rehearse" with clusters that are built without the harness.
 
-python benchmarks/agreement/rollouts.py                      both versions of five procedures
-python benchmarks/agreement/rollouts.py --no-lab -k jumbo    the model's prediction for one procedure
+python -m benchmarks.agreement.rollouts                      both versions of five procedures
+python -m benchmarks.agreement.rollouts --no-lab -k jumbo    the model's prediction for one procedure
 
 Each version is rehearsed, and the steps of its runbook are then performed on real corosync in plain network
 namespaces, in real time and under load. The rehearsal's final restarts are left out. The lab observes quorum
@@ -26,13 +26,11 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-
 from benchmarks.accuracy.diagnosis_cases.lab import LabError
-from benchmarks.accuracy.rollout_cases.development import PROCEDURES
+from support.changes.procedures.development import PROCEDURES
 
 _MCAST = Path(sys.executable).with_name("mcast")
-_CLUSTER = Path(__file__).resolve().with_name("rollout_cases") / "cluster.py"
+_CLUSTER = "benchmarks.agreement.rollout_cases.cluster"
 _NAMES = ("add-redundant-link", "renumber-cluster-network", "remove-node", "change-transport", "jumbo-frames")
 _TOOLS = ("corosync", "ip", "ping", "unshare", "nsenter", "setpriv")
 _TIMEOUT_S = 1800
@@ -81,7 +79,7 @@ def confirm(site: str, folder: Path, rehearsal: dict[str, Any], *, is_prediction
     """Perform the runbook's steps in a lab, print both results, and return whether they agree."""
     title = f"{folder.parent.name}, {folder.name}"
     steps = [step["step"] for step in rehearsal["runbook"]["steps"] if not step["is_final_restart"]]
-    command = ["unshare", "-nmpf", "--kill-child", "--mount-proc", sys.executable, "-P", _CLUSTER]
+    command = ["unshare", "-nmpf", "--kill-child", "--mount-proc", sys.executable, "-m", _CLUSTER]
     try:
         lab = _run_for_json([*command, site, folder, *steps], folder / "lab.json")
     except (LabError, subprocess.TimeoutExpired) as error:

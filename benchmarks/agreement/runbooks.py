@@ -1,8 +1,8 @@
 """Follow the runbooks of "mcast rehearse" literally, on clusters that are built without the harness.
 
-python benchmarks/agreement/runbooks.py                                  all rollouts
-python benchmarks/agreement/runbooks.py --case 'catalyst-*' --results out
-python benchmarks/agreement/runbooks.py --case 'disturbed-*'             only the ineffective steps
+python -m benchmarks.agreement.runbooks                                  all rollouts
+python -m benchmarks.agreement.runbooks --case 'catalyst-*' --results out
+python -m benchmarks.agreement.runbooks --case 'disturbed-*'             only the ineffective steps
 
 Each block of a passed runbook is pasted on one device after the other. A runbook is correct if
 
@@ -41,12 +41,10 @@ import sys
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-
 from benchmarks.agreement.runbook_cases import disturbances, follower
-from benchmarks.agreement.runbook_cases.rollouts import ROLLOUTS, Rollout
 from benchmarks.agreement.runbook_cases.running import Outcome, Product, run_cases
 from benchmarks.agreement.runbook_lab import LabError, machine
+from support.changes.rollouts.rollouts import ROLLOUTS, Rollout
 
 _OFFERED = " (the safe procedure that a failed rehearsal offers)"
 _DISTURBED = "disturbed-"

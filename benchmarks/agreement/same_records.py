@@ -1,6 +1,6 @@
 """Check that virtual-time runs produce byte-identical records, regardless of the load on this host.
 
-python benchmarks/agreement/same_records.py [--rounds 10] [--loops 2] [--kernel 6.1]
+python -m benchmarks.agreement.same_records [--rounds 10] [--loops 2] [--kernel 6.1]
     [FILE[::VARIANT] | FOLDER ...]
 
 Each variant runs ``--rounds`` times, in shuffled order, while ``--loops`` busy loops compete for the CPUs.

@@ -1,6 +1,6 @@
 """Run every bundled scenario on several backends, and compare their verdicts and run times.
 
-python benchmarks/agreement/same_verdicts.py [--on netns,virtual,model] [--jobs 2]
+python -m benchmarks.agreement.same_verdicts [--on netns,virtual,model] [--jobs 2]
     [scenarios/querier-missing ...]
 
 Without --on, all backends available on this host are used. Each row shows, for each backend, how many

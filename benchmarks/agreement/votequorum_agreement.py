@@ -7,7 +7,7 @@ step, the two implementations must agree on which nodes have quorum.
 Some results depend on the order of the nodes' messages, which vqsim leaves to the process scheduler. A case
 that differs is therefore repeated with random orders, and is counted separately if one of them agrees.
 
-Usage: python benchmarks/agreement/votequorum_agreement.py [--vqsim PATH] [--seed N] [--cases N]
+Usage: python -m benchmarks.agreement.votequorum_agreement [--vqsim PATH] [--seed N] [--cases N]
 """
 
 from __future__ import annotations

@@ -42,9 +42,9 @@ def initial_result(benchmark: Benchmark) -> Result:
 
 def run_benchmark(benchmark: Benchmark, folder: Path) -> Result:
     print(f"== {benchmark.command}: {benchmark.duration}", flush=True)
-    script, *arguments = benchmark.command.split()
+    command = [sys.executable, "-m", *f"{folder.name}.{benchmark.command}".split()]
     began_s = time.monotonic()
-    process = subprocess.Popen([sys.executable, folder / script, *arguments], stdin=subprocess.DEVNULL)
+    process = subprocess.Popen(command, cwd=folder.parent, stdin=subprocess.DEVNULL)
     try:
         code = process.wait()
     except KeyboardInterrupt:
@@ -67,7 +67,7 @@ def print_summary(results: dict[str, Result]) -> None:
 
 def main(arguments: Sequence[str] | None = None, index: Path = INDEX) -> ExitCode:
     parser = argparse.ArgumentParser(prog="python -m benchmarks.runner", description=__doc__)
-    parser.add_argument("names", nargs="*", help="folders or scripts, such as speed or change_gate")
+    parser.add_argument("names", nargs="*", help="folders or modules, such as speed or change_gate")
     parser.add_argument("--dry-run", action="store_true", help="only check the prerequisites")
     options = parser.parse_args(arguments)
     benchmarks = load_index(index)

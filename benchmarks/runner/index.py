@@ -19,7 +19,7 @@ class Benchmark:
     """An entry of the index."""
 
     command: str
-    """The script's path relative to the index, followed by its arguments."""
+    """The module's name below ``benchmarks``, followed by its arguments."""
     subject: str
     duration_s: int
     measured: bool = False
@@ -34,8 +34,13 @@ class Benchmark:
     """A goal that the script does not enforce."""
 
     @property
+    def module(self) -> str:
+        return self.command.split()[0]
+
+    @property
     def script(self) -> Path:
-        return Path(self.command.split()[0])
+        """The module's file, relative to the index."""
+        return Path(*self.module.split(".")).with_suffix(".py")
 
     @property
     def group(self) -> str:
@@ -44,7 +49,7 @@ class Benchmark:
     @property
     def names(self) -> set[str]:
         """The names that select this benchmark on the command line."""
-        return {self.group, self.script.stem, self.script.as_posix(), self.command}
+        return {self.group, self.script.stem, self.script.as_posix(), self.module, self.command}
 
     @property
     def duration(self) -> str:
@@ -65,7 +70,7 @@ def render_readme() -> str:
     benchmarks = load_index()
     for group in GROUPS:
         lines += [f"## {group.capitalize()}", ""]
-        lines += ["| Script | Subject | Prerequisites | Duration | Threshold |", "|---|---|---|---|---|"]
+        lines += ["| Module | Subject | Prerequisites | Duration | Threshold |", "|---|---|---|---|---|"]
         lines += [_format_row(benchmark) for benchmark in benchmarks if benchmark.group == group]
         lines.append("")
     return "\n".join(lines)
@@ -78,7 +83,7 @@ def _format_row(benchmark: Benchmark) -> str:
     threshold = benchmark.threshold or "None"
     if benchmark.target:
         threshold += f". Target: {benchmark.target}"
-    command = benchmark.command.removeprefix(f"{benchmark.group}/")
+    command = benchmark.command.removeprefix(f"{benchmark.group}.")
     cells = (f"`{command}`", benchmark.subject, ", ".join(needs) or "None", benchmark.duration, threshold)
     return f"| {' | '.join(cells)} |"
 

@@ -13,7 +13,7 @@ from multicast_harness._internal.errors import HarnessError
 from benchmarks.accuracy.systemd_nodes.sandbox import find_missing_prerequisite
 from benchmarks.agreement.runbook_lab.machine import TOOLS
 from benchmarks.runner.index import Benchmark
-from tests.reference.machine import IFUPDOWN2
+from support.reference.machine import IFUPDOWN2
 
 _BACKENDS = {"labs": backends.DEFAULT, "kernel": backends.VIRTUAL}
 _UNPACKED = {"ifupdown2": IFUPDOWN2, "node-tools": TOOLS}

@@ -1,6 +1,6 @@
 """Time `mcast audit` on a cluster with two links and four switches, from the start of the process to its end.
 
-python benchmarks/speed/audit.py [--nodes 16] [--rounds 3]
+python -m benchmarks.speed.audit [--nodes 16] [--rounds 3]
 
 Each link has its own pair of switches, so no single failure is harmful. The second layout connects the
 switches in a chain and both interfaces of a node to the same switch, which adds the search for remedies. The

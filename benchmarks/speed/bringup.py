@@ -1,6 +1,6 @@
 """Compare lab bring-up and tear-down times for this harness, Mininet with LinuxBridge, and ``ip -batch``.
 
-    python benchmarks/speed/bringup.py [--quick] [--sizes 10,50,200,500,1000,10x50] [--rounds 3]
+    python -m benchmarks.speed.bringup [--quick] [--sizes 10,50,200,500,1000,10x50] [--rounds 3]
                                  [--mininet-python PATH]
 
 "ready" is the time until every bridge port is FORWARDING and IF_OPER_UP. All methods use the same check.
@@ -36,21 +36,18 @@ from dataclasses import dataclass
 from ipaddress import IPv4Address
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT))
-
-from multicast_harness._internal.engine.netns.links.fabric import Fabric, HostSpec, LinkSpec, SwitchSpec  # noqa: E402
-from multicast_harness._internal.engine.netns.linux import link_states, messages  # noqa: E402
-from multicast_harness._internal.engine.netns.linux.namespaces import (  # noqa: E402
+from multicast_harness._internal.engine.netns.links.fabric import Fabric, HostSpec, LinkSpec, SwitchSpec
+from multicast_harness._internal.engine.netns.linux import link_states, messages
+from multicast_harness._internal.engine.netns.linux.namespaces import (
     CLONE_NEWNET,
     create_namespace,
     inside,
     raise_fd_limit,
     unshare,
 )
-from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket  # noqa: E402
+from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
 
-from benchmarks.speed.peers.bare_netlink import BareNetwork  # noqa: E402
+from benchmarks.speed.peers.bare_netlink import BareNetwork
 
 SIZES = "10,50,200,500,1000,10x50"
 QUICK_SIZES = "10,50,200"
@@ -326,7 +323,8 @@ def why_not(method: str, python: str) -> str | None:
 
 
 def run_child(method: str, size: Size, python: str) -> Sample:
-    command = ("unshare", "--net", "--mount", python, __file__, "--child", method, "--sizes", str(size))
+    command = ("unshare", "--net", "--mount", python, "-m", __spec__.name)
+    command += ("--child", method, "--sizes", str(size))
     done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=LIMIT_S)
     if done.returncode:
         raise SystemExit(f"{method} failed at size {size}:\n{done.stderr[-2000:]}")

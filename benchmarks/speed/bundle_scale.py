@@ -9,7 +9,7 @@ and runs the real command on them. ``zcat | grep -c`` on the same archives is th
 
 The last node is isolated at the end of every workload, and the benchmark checks that the diagnosis says so.
 
-    python benchmarks/speed/bundle_scale.py [--nodes 16] [--megabytes 25 50 100] [--workload NAME]
+    python -m benchmarks.speed.bundle_scale [--nodes 16] [--megabytes 25 50 100] [--workload NAME]
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Time a table of predictions on one core, on all cores, and on three local Dask workers.
 
-python benchmarks/speed/campaigns.py [--rounds 3]
+python -m benchmarks.speed.campaigns [--rounds 3]
 
 Each round computes the same table with all three executors, and medians are printed. The workers share this
 host's cores, so the difference between the Dask and all-cores times is Dask's overhead. Requires the
@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import argparse
 import statistics
-import sys
 import tempfile
 import time
 from pathlib import Path
@@ -23,10 +22,7 @@ from multicast_harness._internal.scenario.loader import load
 from multicast_harness._internal.workflows.what_if.answer import Row, answers
 from multicast_harness._internal.workflows.what_if.question import Question, read_axes
 
-ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT))
-
-from tests.dask_cluster import dask_cluster  # noqa: E402
+from support.processes.dask_cluster import dask_cluster
 
 SCENARIO = """\
 scenario: no querier

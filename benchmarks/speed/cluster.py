@@ -1,6 +1,6 @@
 """Compare ring formation time and resource use for the harness's cluster nodes and Debian's corosync.
 
-python benchmarks/speed/cluster.py [--nodes 3,8,16,32] [--transports udp,udpu,knet] [--messages 5/s]
+python -m benchmarks.speed.cluster [--nodes 3,8,16,32] [--transports udp,udpu,knet] [--messages 5/s]
     [--size 200]
 
 Both run in real time in the same lab: a kernel bridge without snooping, and one namespace per node. Nodes

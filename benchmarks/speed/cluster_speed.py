@@ -1,6 +1,6 @@
 """Measure the CPU time that the model needs to predict and evaluate corosync clusters.
 
-python benchmarks/speed/cluster_speed.py [--rounds 5] [--nodes 3 16]
+python -m benchmarks.speed.cluster_speed [--rounds 5] [--nodes 3 16]
 
 The first table compares a minute and an hour of a healthy ring for each transport. The udp ring has a
 querier, whose queries and reports are all simulated. The target is a ratio of at most 2.

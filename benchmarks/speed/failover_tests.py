@@ -1,6 +1,6 @@
 """Two-minute failover tests of Debian's cluster daemons, which the other benchmarks time and repeat.
 
-python benchmarks/speed/failover_tests.py BACKEND FOLDER TEST...
+python -m benchmarks.speed.failover_tests BACKEND FOLDER TEST...
 
 Each test starts three nodes, waits for a leader, takes the leader's link down at 40 s, waits for another
 leader, and brings the link up again at 80 s.
@@ -206,7 +206,7 @@ def launch(
     backend: str, folder: str | Path, names: Iterable[str], env: Mapping[str, str] | None = None
 ) -> subprocess.Popen[bytes]:
     """Start a process that runs the given tests in order, in one kernel."""
-    return subprocess.Popen([sys.executable, __file__, backend, folder, *names], env=env)
+    return subprocess.Popen([sys.executable, "-m", __spec__.name, backend, folder, *names], env=env)
 
 
 if __name__ == "__main__":

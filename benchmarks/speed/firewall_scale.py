@@ -1,6 +1,6 @@
 """Measure ``mcast check-change`` on large host firewalls.
 
-    python benchmarks/speed/firewall_scale.py [--rules N] [--style NAME] [--change NAME] [--tool NAME]
+    python -m benchmarks.speed.firewall_scale [--rules N] [--style NAME] [--change NAME] [--tool NAME]
 
 Each firewall imitates a common style, and is written for iptables and for nft. The benchmark fails if a
 result is wrong or unverified, or if a check needs more than a minute of CPU time.

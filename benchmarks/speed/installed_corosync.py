@@ -1,6 +1,6 @@
 """Compare the speed of `tool: system` in virtual time with that of idle corosync daemons.
 
-python benchmarks/speed/installed_corosync.py [--transports udp knet] [--messages 2] [--seconds 120]
+python -m benchmarks.speed.installed_corosync [--transports udp knet] [--messages 2] [--seconds 120]
     [--rounds 3] [--kernel VERSION_OR_FILE]...
 
 Both cases run a healthy ring of three nodes with the same corosync.conf, alternately. The

@@ -1,6 +1,6 @@
 """Compare the harness's traffic accounting with a plain epoll loop in a full multicast mesh.
 
-python benchmarks/speed/mesh.py [--nodes 50,200] [--rounds 5]
+python -m benchmarks.speed.mesh [--nodes 50,200] [--rounds 5]
 
 Both use the same lab: one kernel bridge without snooping, and one namespace per node. Every node joins the
 same group and sends one datagram per round. "plain" uses epoll, recv_into and a counter, and is the baseline

@@ -1,9 +1,9 @@
 """Measure how prediction time and memory scale with network size, and compare the model with SimPy.
 
-python benchmarks/speed/model.py
-python benchmarks/speed/model.py --nodes 100 1000 --rounds 5
-python benchmarks/speed/model.py --nodes 10000 100000 --rounds 1 --simpy-up-to 10000
-python benchmarks/speed/model.py --simpy-up-to 0          without SimPy
+python -m benchmarks.speed.model
+python -m benchmarks.speed.model --nodes 100 1000 --rounds 5
+python -m benchmarks.speed.model --nodes 10000 100000 --rounds 1 --simpy-up-to 10000
+python -m benchmarks.speed.model --simpy-up-to 0          without SimPy
 
 The network is topologies/tree.topology.yaml: nodes attached to a three-level tree of 48-port switches. Every
 node joins the same group. A router at the core sends a query every 125 s for one hour (--hours), and every
@@ -87,7 +87,7 @@ def measure_model(given: argparse.Namespace) -> dict[str, float]:
 
 def measure_simpy(given: argparse.Namespace) -> dict[str, float]:
     """Run the same protocol state machines as SimPy processes."""
-    from peers.simpy_model import SimpyWorld  # noqa: PLC0415  SimPy is optional
+    from benchmarks.speed.peers.simpy_model import SimpyWorld  # noqa: PLC0415  SimPy is optional
 
     plan = planned(given.measure, given.profile, given.hours)
     began_s = time.process_time()
@@ -102,7 +102,7 @@ def measure_simpy(given: argparse.Namespace) -> dict[str, float]:
 
 
 def in_a_child(kind: str, nodes: int, given: argparse.Namespace) -> dict[str, float]:
-    command = [sys.executable, __file__, "--measure", str(nodes), "--kind", kind]
+    command = [sys.executable, "-m", __spec__.name, "--measure", str(nodes), "--kind", kind]
     command += ["--profile", given.profile, "--hours", str(given.hours)]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     if done.returncode:

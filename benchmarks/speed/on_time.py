@@ -1,6 +1,6 @@
 """Measure how late a sleeping process wakes up while every core is busy.
 
-python benchmarks/speed/on_time.py [--rounds 3] [--seconds 3]
+python -m benchmarks.speed.on_time [--rounds 3] [--seconds 3]
 
 The benchmark starts one busy loop per core, and then wakes up every 2 ms at each of three priorities. "plain"
 is the default priority, "nice" is the lowest nice value, and "lab" is the priority that a lab uses while its

@@ -1,6 +1,6 @@
 """Measure how long it takes to load and plan a campus network with named ports.
 
-    python benchmarks/speed/planning.py
+    python -m benchmarks.speed.planning
 
 Every switch has 40 access ports and 100 VLANs, and is joined to a core switch by a port-channel. The cases
 vary the number of switches, and how many of the ports have a host.

@@ -1,6 +1,6 @@
 """Compare running the omping and asmping probes in a single process with running one process per node.
 
-python benchmarks/speed/probes.py [--nodes 50,200] [--clients 50,200] [--seconds 5]
+python -m benchmarks.speed.probes [--nodes 50,200] [--clients 50,200] [--seconds 5]
 
 All probes run in the same kind of lab: a kernel bridge without snooping, and one namespace per node.
 

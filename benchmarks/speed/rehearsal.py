@@ -1,7 +1,7 @@
 """Time `mcast rehearse` on unicast rollouts and on the repair of a multicast cluster.
 
-python benchmarks/speed/rehearsal.py [--nodes 4 16] [--baseline CHECKOUT] [--only unicast|multicast]
-python benchmarks/speed/rehearsal.py --no-lab --nodes 30
+python -m benchmarks.speed.rehearsal [--nodes 4 16] [--baseline CHECKOUT] [--only unicast|multicast]
+python -m benchmarks.speed.rehearsal --no-lab --nodes 30
 The unicast rollout adds a second corosync link to a Proxmox VE cluster. Each node has one card on each of two
 switches. The rollout changes both switches, the network of every node and corosync.conf. The targets on two
 idle cores are two minutes for 4 nodes and ten minutes for 16.

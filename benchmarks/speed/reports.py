@@ -1,6 +1,6 @@
 """Time writing the HTML report for a ten-minute run, and opening a report with thousands of results.
 
-python benchmarks/speed/reports.py [--results 5000] [--failed 500] [--rounds 5] [--keep FOLDER]
+python -m benchmarks.speed.reports [--results 5000] [--failed 500] [--rounds 5] [--keep FOLDER]
 
 The run is a prediction of a 600 s scenario. The time to write its report is measured twice: in this process,
 and as a command, which includes Python start-up.

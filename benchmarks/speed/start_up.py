@@ -1,6 +1,6 @@
 """Measure how long the commands that need no lab take, from the start of the process to its exit.
 
-python benchmarks/speed/start_up.py [--rounds 11] [--small FILE] [--all FOLDER]
+python -m benchmarks.speed.start_up [--rounds 11] [--small FILE] [--all FOLDER]
 
 Each command runs in a new process. An unmeasured first round creates the bytecode files in a temporary
 folder. The baseline is `python -I -S -c pass`, and "dependencies" imports click, PyYAML and pydantic and

@@ -1,7 +1,7 @@
 """Time tests of user programs in virtual time, and compare them with tests in real time.
 
-python benchmarks/speed/user_programs.py [--runs 50] [--mininet]
-python benchmarks/speed/user_programs.py --failover [TEST ...]
+python -m benchmarks.speed.user_programs [--runs 50] [--mininet]
+python -m benchmarks.speed.user_programs --failover [TEST ...]
 
 The first form times the first test of docs/guides/testing-programs.md.
 Each time includes building and removing the lab, but not booting the kernel, which is reported separately.
@@ -26,8 +26,9 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 
-import failover_tests
 from multicast_harness import HostError, Lab, open_lab
+
+from benchmarks.speed import failover_tests
 
 EXAMPLE = Path(__file__).resolve().parents[2] / "examples" / "python-cluster"
 DAEMONS = ("corosync", "pacemaker", "etcd", "sentinel")

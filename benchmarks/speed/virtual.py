@@ -1,6 +1,6 @@
 """Compare scenario run times in virtual time, in real-time labs and in the model.
 
-python benchmarks/speed/virtual.py [--rounds 5] [--kernel VERSION_OR_FILE]... [--all] [FILE::VARIANT]
+python -m benchmarks.speed.virtual [--rounds 5] [--kernel VERSION_OR_FILE]... [--all] [FILE::VARIANT]
 
 Without a file argument, the benchmark runs the first scenario in the README, and a ten-minute version of it
 with a querier and 64 nodes. "first" is a separate command, which includes booting the kernel. "next" is a

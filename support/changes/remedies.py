@@ -10,8 +10,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from benchmarks.accuracy.rollout_cases.model import Edit, Files, sub
-from benchmarks.agreement.command_agreement_cases.files import LAYOUTS, append, write
+from support.sites.editing import Edit, Files, append, sub, write
+from support.sites.layouts import LAYOUTS
 
 EXAMPLE = Path(__file__).parents[2] / "examples/querier"
 

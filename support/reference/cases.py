@@ -3,7 +3,7 @@
 from dataclasses import replace
 from random import Random
 
-from tests.reference.networks import CLUSTER, OFFICE, Host, Network
+from support.reference.networks import CLUSTER, OFFICE, Host, Network
 
 SYSFS = "post-up echo {value} > /sys/class/net/{{bridge}}/bridge/{name}"
 QUERIER = SYSFS.format(name="multicast_querier", value=1)

@@ -15,8 +15,8 @@ from pathlib import Path
 
 import yaml
 
-from tests.reference import networks
-from tests.reference.networks import DURATION_S, INTERVAL_S, Network
+from support.reference import networks
+from support.reference.networks import DURATION_S, INTERVAL_S, Network
 
 Losses = dict[str, list[int]]
 """Keyed by "stream sender receiver"."""

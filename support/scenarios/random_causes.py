@@ -12,7 +12,7 @@ from multicast_harness._internal.analysis.explanation.trace import explain
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.engine.runner.predict import predict
 
-from tests.random_changes import PERIOD_S, Data, RandomChanges, plan_from
+from support.scenarios.random_changes import PERIOD_S, Data, RandomChanges, plan_from
 
 _SETTLED_S = PERIOD_S - 20
 _HISTORY = re.compile(

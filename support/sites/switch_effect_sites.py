@@ -1,6 +1,6 @@
 """Three nodes on one switch, for the tests of the effects of switch commands."""
 
-from tests.unit.workflows.rehearsal.generated_sites import Site
+from support.sites.generated_sites import Site
 
 NODES = (1, 2, 3)
 SINGLE = "auto eno1\niface eno1 inet static\n address 10.0.0.{number}/24\n"

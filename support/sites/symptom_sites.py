@@ -9,7 +9,7 @@ from datetime import UTC, datetime, timedelta
 from itertools import permutations
 from pathlib import Path
 
-from tests.collected_sites import NODES, quorum_status, write_site
+from support.sites.collected_sites import NODES, quorum_status, write_site
 
 PHASES = ("retransmitting", "first-split", "merged-again", "daemon-exited", "all-alone")
 """The times of a collection after a multicast ring has begun to fail."""

@@ -10,8 +10,8 @@ import pytest
 from multicast_harness._internal.engine.netns import NetnsBackend
 from multicast_harness._internal.errors import ExitCode, HostError
 
+from support.processes.transcripts import save_files
 from tests.installed.conftest import ROOT, Installed
-from tests.transcripts import save_files
 
 pytestmark = [pytest.mark.slow, pytest.mark.xdist_group("one environment with the wheel")]
 
@@ -32,6 +32,12 @@ def first_scenario(tmp_path: Path) -> str:
     """The README's first scenario, in a file."""
     save_files("README.md", tmp_path)
     return "mine.scenario.yaml"
+
+
+@pytest.mark.parametrize("package", ["support", "tests", "benchmarks"])
+def test_development_package_is_not_installed(installed: Installed, package: str) -> None:
+    ran = installed("python", "-c", f"import {package}")
+    assert f"No module named '{package}'" in ran.stderr
 
 
 def test_html_report_works_without_a_checkout(installed: Installed, tmp_path: Path) -> None:

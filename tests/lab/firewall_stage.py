@@ -23,7 +23,8 @@ from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6, IG
 from multicast_harness._internal.net.wire import ethernet, ipv4
 from multicast_harness._internal.net.wire.checksum import checksum, pseudo_header
 from multicast_harness._internal.plan.types.model import FirewallCommand, PeerKind, PlanHost
-from specs import FLOODING, host_of_both
+
+from tests.lab.specs import FLOODING, host_of_both
 
 LIMIT_S = 10.0
 MARK = b"case"

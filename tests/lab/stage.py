@@ -17,7 +17,8 @@ from itertools import count
 from multicast_harness._internal.engine.netns.links.fabric import Fabric
 from multicast_harness._internal.engine.netns.linux.namespaces import inside
 from multicast_harness._internal.net.wire.membership import Address
-from specs import FLOODING, host
+
+from tests.lab.specs import FLOODING, host
 
 LIMIT_S = 10.0
 ETH_P_ALL = 3

@@ -10,7 +10,7 @@ from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.plan.workloads.omping import PlanOmping
 from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping
 
-from tests.probe_tools import probe_tool
+from support.scenarios.probe_tools import probe_tool
 
 NODES = """\
 scenario: probes

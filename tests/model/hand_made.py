@@ -16,7 +16,8 @@ from multicast_harness._internal.net.protocols.probes.program import (
     SocketSpec,
     Transmit,
 )
-from predicted import plan_of
+
+from support.scenarios.predicted import plan_of
 
 PORT = 4321
 GROUP = ip_address("239.192.7.234")

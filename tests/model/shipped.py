@@ -10,9 +10,9 @@ from typing import Any
 import pytest
 from multicast_harness._internal.analysis.observations.model import Record
 from multicast_harness._internal.plan.types.model import Plan
-from predicted import records_of
 
-from tests.bundled import PLANS
+from support.scenarios.bundled import PLANS
+from support.scenarios.predicted import records_of
 
 
 @cache

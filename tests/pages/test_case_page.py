@@ -29,8 +29,8 @@ from selenium.webdriver import ActionChains, Keys
 from selenium.webdriver.common.by import By
 
 from tests.pages.conftest import NOBODY_ASKS
-from tests.pages.test_run_page import Elements, written_by_others
-from tests.pages.test_run_page_in_browser import CONTRAST
+from tests.pages.contrast import CONTRAST
+from tests.pages.page_elements import Elements, written_by_others
 
 pytestmark = pytest.mark.xdist_group("browser")
 

@@ -13,11 +13,11 @@ from selenium.webdriver import Keys
 from selenium.webdriver.common.by import By
 from selenium.webdriver.support.wait import WebDriverWait
 
-from tests.pages.test_run_page_in_browser import CONTRAST
+from tests.pages.contrast import CONTRAST
 
 pytestmark = [pytest.mark.slow, pytest.mark.xdist_group("browser")]
 
-LAYOUT = Path(__file__).parents[2] / "benchmarks/layouts/homelab-single-nic"
+LAYOUT = Path(__file__).parents[2] / "support/layouts/homelab-single-nic"
 MARKUP = "</pre><img src=x onerror=alert(1)>&amp;"
 NODES = ["pve1", "pve2", "pve3"]
 

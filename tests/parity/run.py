@@ -16,22 +16,15 @@ from pathlib import Path
 
 from multicast_harness._internal.engine.runner.pool import Pool
 
+from support.seeds import parse_seeds
+
 from .campaign import Campaign, Result, Status, written
-
-
-def seeds_in(text: str) -> tuple[int, ...]:
-    """``0-9,42``: the numbers that a text names. Raises ValueError."""
-    found: dict[int, None] = {}
-    for part in text.split(","):
-        first, _, last = part.partition("-")
-        found |= dict.fromkeys(range(int(first), int(last or first) + 1))
-    return tuple(found)
 
 
 def main(arguments: list[str] | None = None) -> int:
     """Run; the exit code is 1 if anything parted or broke."""
     parser = argparse.ArgumentParser(prog="python -m tests.parity.run", description=__doc__)
-    parser.add_argument("--seeds", type=seeds_in, default=seeds_in("0-999"), help="such as 0-99,250")
+    parser.add_argument("--seeds", type=parse_seeds, default=parse_seeds("0-999"), help="such as 0-99,250")
     parser.add_argument("--jobs", type=int, default=None, help="labs at once; left out, as many as fit")
     parser.add_argument("--folder", type=Path, default=Path(".harness/parity"))
     parser.add_argument("--again", action="store_true", help="also the seeds that have a line already")

@@ -12,11 +12,12 @@ from pathlib import Path
 
 import pytest
 
+from support.seeds import parse_seeds
+
 from .campaign import Status, written
 from .generator import scenario
-from .run import seeds_in
 
-SEEDS = seeds_in(os.environ.get("PARITY_SEEDS", "0-15"))
+SEEDS = parse_seeds(os.environ.get("PARITY_SEEDS", "0-15"))
 FOUND = {path.stem: path for path in sorted((Path(__file__).parent / "found").glob("*.scenario.yaml"))}
 
 pytestmark = pytest.mark.xdist_group("labs of a pool")

@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from pathlib import Path
 
 import pytest
+
+from support import REPOSITORY
 
 CONFTEST = f"""
 import gc
 import sys
 gc.set_threshold(50_000)  # the imports of a short session produce almost no garbage
-sys.path.insert(0, {str(Path(__file__).parent)!r})
-import fake_lab
+sys.path.insert(0, {str(REPOSITORY)!r})
+from support.fakes import fake_lab
 fake_lab.register()
 """
 SCENARIO = """scenario: Three nodes on one switch

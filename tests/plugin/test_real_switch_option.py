@@ -4,7 +4,7 @@ import pytest
 from multicast_harness._internal.engine.netns.external import preflight
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 
-from tests.lab.staging_switch import bench
+from support.fakes.staging_switch import bench
 
 pytest_plugins = ["pytester"]
 pytestmark = [

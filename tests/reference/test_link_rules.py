@@ -7,7 +7,7 @@ from multicast_harness._internal.engine.kernels import cache
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.site.link_rules import VlanMembership, is_lacp_mismatch, is_native_mismatch
 
-from tests.reference import machine
+from support.reference import machine
 
 VLANS = (10, 20)
 # Each port has an untagged VLAN and, if it is a trunk, its allowed VLANs.

@@ -10,11 +10,11 @@ from multicast_harness._internal.engine.kernels import cache
 from multicast_harness._internal.errors import HostError
 
 from benchmarks.agreement import runbooks
-from benchmarks.agreement.runbook_cases import layouts
-from benchmarks.agreement.runbook_cases.edits import append, insert_after, insert_before, remove, replace
-from benchmarks.agreement.runbook_cases.layouts import CONF
-from benchmarks.agreement.runbook_cases.rollouts import IPTABLES, NFTABLES, ROLLOUTS, Rollout
 from benchmarks.agreement.runbook_lab import machine
+from support.changes.rollouts import layouts
+from support.changes.rollouts.edits import append, insert_after, insert_before, remove, replace
+from support.changes.rollouts.layouts import CONF
+from support.changes.rollouts.rollouts import IPTABLES, NFTABLES, ROLLOUTS, Rollout
 
 pytestmark = [pytest.mark.lab, pytest.mark.slow]
 

@@ -30,7 +30,7 @@ from multicast_harness._internal.ingest.tickets.routeros import RouterOsEditor
 from multicast_harness._internal.net.protocols.firewall.pasted import parse_rules
 from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
 
-from benchmarks.accuracy.change_gate_cases import sites
+from support.changes.labelled_edits import sites
 from tests.tokens.mutations import Sample
 
 _SAMPLES = Path(__file__).parent / "samples"

@@ -15,7 +15,7 @@ from multicast_harness._internal.workflows.fix.result import FixResult
 from multicast_harness._internal.workflows.search.result import SearchResult
 
 ROOT = Path(__file__).parents[2]
-SITE = ROOT / "benchmarks/layouts/homelab-single-nic"
+SITE = ROOT / "support/layouts/homelab-single-nic"
 ALWAYS_WITHHOLDING = (
     AssumptionCode.UNSPECIFIED,
     AssumptionCode.START_MISMATCH,

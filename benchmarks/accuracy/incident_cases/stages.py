@@ -26,7 +26,7 @@ from benchmarks.accuracy.replica_cases.stages import (
     store,
 )
 
-_WORKER = Path(__file__).with_name("worker.py")
+_WORKER = f"{__package__}.worker"
 
 
 def _run_lab(job: dict, folder: Path) -> dict:

@@ -1,4 +1,4 @@
-"""The first process of a PID namespace: ``python worker.py FOLDER``.
+"""The first process of a PID namespace. Its argument is FOLDER.
 
 It runs the job in FOLDER/job.json and writes FOLDER/result.json.
 """
@@ -9,8 +9,6 @@ import sys
 import time
 from dataclasses import asdict
 from pathlib import Path
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 
 from benchmarks.accuracy.diagnosis_cases.lab import PRIORITY, LabError
 from benchmarks.accuracy.incident_cases import collection, recording, remedies

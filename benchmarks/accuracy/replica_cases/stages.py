@@ -27,8 +27,9 @@ from benchmarks.accuracy.replica_cases import expectations
 from benchmarks.accuracy.replica_cases.experiments import MCAST
 from benchmarks.accuracy.replica_cases.plans import build_site, plan
 from benchmarks.accuracy.replica_cases.sites import Site
+from support import REPOSITORY
 
-_WORKER = Path(__file__).with_name("worker.py")
+_WORKER = f"{__package__}.worker"
 _TOOLS = (
     "corosync",
     "ip",
@@ -92,7 +93,8 @@ def _format_guest_command(site: Site, folder: Path) -> list[object]:
         *(kernel, f"mem={512 + 256 * len(site.nodes)}M", "root=/dev/root", "rootfstype=hostfs", "ro"),
         *(f"uml_dir={folder}", "time-travel=inf-cpu", "seccomp=auto", "random.trust_cpu=on", "norandmaps"),
         *("quiet", "panic=-1", "con=null", "ssl=null", "con0=null,fd:1", "initcall_blacklist=dp_init"),
-        *(f"init={sys.executable}", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "--", "-P", _WORKER, folder),
+        *(f"init={sys.executable}", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", f"PYTHONPATH={REPOSITORY}"),
+        *("--", "-P", "-m", _WORKER, folder),
     ]
 
 
@@ -102,16 +104,16 @@ def _run_job(site: Site, job: dict, destination: Path) -> dict:
     return run_worker(_WORKER, job | {"in_guest": site.needs_guest_kernel}, destination, guest)
 
 
-def run_worker(worker: Path, job: dict, destination: Path, guest: Site | None = None) -> dict:
-    """Run a script that reads FOLDER/job.json, and return its result. Its input folder is stored."""
+def run_worker(worker: str, job: dict, destination: Path, guest: Site | None = None) -> dict:
+    """Run a module that reads FOLDER/job.json, and return its result. Its input folder is stored."""
     with tempfile.TemporaryDirectory(prefix="mcast-benchmark-") as name:
         folder = Path(name)
         (folder / "job.json").write_text(json.dumps(job))
-        command = ["unshare", "-nmpf", "--kill-child", "--mount-proc", sys.executable, "-P", worker, folder]
+        command = ["unshare", "-nmpf", "--kill-child", "--mount-proc", sys.executable, "-m", worker, folder]
         if guest:
             command = _format_guest_command(guest, folder)
         with (folder / "console").open("w") as console:
-            _run(command, _LAB_TIMEOUT_S, signal.SIGKILL, stdout=console, stderr=console)
+            _run(command, _LAB_TIMEOUT_S, signal.SIGKILL, cwd=REPOSITORY, stdout=console, stderr=console)
         if not (folder / "result.json").exists():
             raise StageError(f"the lab ended without a result: {(folder / 'console').read_text()[-2000:]}")
         result = json.loads((folder / "result.json").read_text())

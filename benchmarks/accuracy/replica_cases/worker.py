@@ -1,4 +1,4 @@
-"""The first process of a PID namespace or of a guest kernel: ``python worker.py FOLDER``.
+"""The first process of a PID namespace or of a guest kernel. Its argument is FOLDER.
 
 It runs the job in FOLDER/job.json and writes FOLDER/result.json.
 """
@@ -9,8 +9,6 @@ import subprocess
 import sys
 import traceback
 from pathlib import Path
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 
 from benchmarks.accuracy.diagnosis_cases.lab import LabError
 from benchmarks.accuracy.replica_cases import experiments, healing

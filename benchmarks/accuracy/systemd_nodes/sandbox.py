@@ -13,7 +13,8 @@ from collections.abc import Callable
 from pathlib import Path
 
 from benchmarks.accuracy.diagnosis_cases.lab import LabError
-from benchmarks.agreement.runbook_lab.machine import CACHE, REPOSITORY
+from benchmarks.agreement.runbook_lab.machine import CACHE
+from support import REPOSITORY
 
 NODE_ROOT = CACHE / "node-root"
 """The folder in which ``.ci/node-root`` installs the nodes' system, as ``root``."""

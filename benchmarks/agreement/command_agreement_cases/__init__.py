@@ -1,1 +1,1 @@
-"""The changes and the scoring of command_agreement.py."""
+"""The commands and the scoring of command_agreement.py."""

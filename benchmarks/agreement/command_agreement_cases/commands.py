@@ -10,7 +10,7 @@ from pathlib import Path
 
 from multicast_harness import check_change, rehearse
 
-from benchmarks.agreement.command_agreement_cases.model import Health
+from support.changes.layout_changes.model import Health
 
 CHECK, PREDICTION, LAB = "check-change", "rehearse --no-lab", "rehearse"
 ERROR = "error"

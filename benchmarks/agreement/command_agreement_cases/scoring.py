@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass
 
 from benchmarks.agreement.command_agreement_cases.commands import CHECK, ERROR, LAB, PREDICTION, Statement
-from benchmarks.agreement.command_agreement_cases.model import Health
+from support.changes.layout_changes.model import Health
 
 MAX_UNVERIFIED_SHARE = 0.15
 

@@ -1,4 +1,4 @@
-"""Perform steps on real corosync: ``python cluster.py SITE FOLDER STEP...``.
+"""Perform steps on real corosync. The arguments are SITE FOLDER STEP...
 
 FOLDER contains the folders "old" and "new", and receives the nodes' logs. The observations are printed as
 JSON. This must be the first process of new PID, mount and network namespaces, so that the lab ends with it.
@@ -15,8 +15,6 @@ from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from itertools import permutations
 from pathlib import Path
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 
 from benchmarks.accuracy.diagnosis_cases.lab import AGENT, LabError, daemon
 from benchmarks.accuracy.replica_cases.lab import Node
@@ -179,7 +177,7 @@ class Cluster:
 
 def main() -> None:
     if os.getpid() != 1:
-        sys.exit("this program must run in new namespaces; fix: run benchmarks/agreement/rollouts.py")
+        sys.exit("this program must run in new namespaces; fix: run benchmarks.agreement.rollouts")
     site, folder, steps = sys.argv[1], Path(sys.argv[2]), sys.argv[3:]
     cluster = Cluster(site, folder)
     harms = [cluster.perform(step) for step in steps]

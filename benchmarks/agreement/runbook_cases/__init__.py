@@ -1,1 +1,1 @@
-"""The sites, the cases and the follower of the benchmarks that follow runbooks literally."""
+"""The faults and the follower of the benchmarks that follow runbooks literally."""

@@ -12,9 +12,9 @@ from functools import partial
 from typing import Any
 
 from benchmarks.agreement.runbook_cases.follower import CommandFailedError, Follower, Step, start_site
-from benchmarks.agreement.runbook_cases.rollouts import ROLLOUTS
 from benchmarks.agreement.runbook_lab import LabError, system
 from benchmarks.agreement.runbook_lab.site import Site
+from support.changes.rollouts.rollouts import ROLLOUTS
 
 _RECOVERY_S = 300
 _EXPIRY_S = 300

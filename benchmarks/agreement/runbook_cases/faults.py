@@ -6,17 +6,10 @@ import shutil
 from dataclasses import dataclass
 from pathlib import Path
 
-from benchmarks.agreement.runbook_cases import layouts
-from benchmarks.agreement.runbook_cases.edits import (
-    Edit,
-    append,
-    insert_after,
-    insert_before,
-    remove,
-    replace,
-)
-from benchmarks.agreement.runbook_cases.layouts import CONF, INTERFACES, WITHOUT_FIREWALLD, Layout
-from benchmarks.agreement.runbook_cases.rollouts import ACCESS_LIST, CLUSTER_FIREWALL, IPTABLES, NFTABLES
+from support.changes.rollouts import layouts
+from support.changes.rollouts.edits import Edit, append, insert_after, insert_before, remove, replace
+from support.changes.rollouts.layouts import CONF, INTERFACES, WITHOUT_FIREWALLD, Layout
+from support.changes.rollouts.rollouts import ACCESS_LIST, CLUSTER_FIREWALL, IPTABLES, NFTABLES
 
 
 @dataclass(frozen=True, slots=True)

@@ -5,11 +5,11 @@ The name of each case starts with "further-".
 
 from __future__ import annotations
 
-from benchmarks.agreement.runbook_cases import layouts
-from benchmarks.agreement.runbook_cases.edits import Edit, append, insert_after, insert_before, replace
 from benchmarks.agreement.runbook_cases.faults import Fault, own_corosync_conf
-from benchmarks.agreement.runbook_cases.layouts import CONF, NETPLAN, WITHOUT_FIREWALLD, Layout
-from benchmarks.agreement.runbook_cases.rollouts import CLUSTER_FIREWALL, NFTABLES
+from support.changes.rollouts import layouts
+from support.changes.rollouts.edits import Edit, append, insert_after, insert_before, replace
+from support.changes.rollouts.layouts import CONF, NETPLAN, WITHOUT_FIREWALLD, Layout
+from support.changes.rollouts.rollouts import CLUSTER_FIREWALL, NFTABLES
 
 
 def _variant(layout: Layout, suffix: str, *edits: Edit) -> Layout:

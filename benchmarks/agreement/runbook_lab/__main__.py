@@ -1,6 +1,6 @@
 """Start a site with the real tools, paste scripts on its hosts or switches, and print the transcript.
 
-python -m benchmarks.agreement.runbook_lab benchmarks/layouts/lacp-mikrotik --on pve1 'ifquery -c -a'
+python -m benchmarks.agreement.runbook_lab support/layouts/lacp-mikrotik --on pve1 'ifquery -c -a'
 python -m benchmarks.agreement.runbook_lab SITE --stack pacemaker --on db1 "$(cat step.sh)" --on db2 'sleep 9'
 """
 

@@ -17,8 +17,8 @@ from multicast_harness._internal.engine.kernels import cache
 from multicast_harness._internal.engine.virtual.cpu_affinity import pinned_to_one_cpu
 
 from benchmarks.agreement.runbook_lab import LabError
+from support import REPOSITORY
 
-REPOSITORY = Path(__file__).resolve().parents[3]
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "multicast-harness"
 TOOLS = CACHE / "node-tools"
 """The unpacked packages, which ``.ci/node-tools`` provides."""

@@ -24,9 +24,8 @@ from benchmarks.agreement.runbook_lab.switches.bridge import Bridge
 from benchmarks.agreement.runbook_lab.switches.model import Port, Settings
 from benchmarks.agreement.runbook_lab.switches.switch import Switch
 from benchmarks.agreement.runbook_lab.system import Result
+from support.sites.stacks import PACEMAKER, PROXMOX
 
-PROXMOX, PACEMAKER, COROSYNC = "proxmox", "pacemaker", "corosync"
-"""The cluster stacks."""
 _ADAPTER = re.compile(r"\b(?:eno|eth|em|enp\d+s\d+f|enp\d+s|ens\d+f)\d+\b")
 _GUEST_FILES = "*/etc/pve/nodes/*/qemu-server/*.conf"
 _MESH = ("ens1f0", "ens1f1")

@@ -8,15 +8,12 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from benchmarks.accuracy.rollout_cases.model import Edit, Files
-from benchmarks.agreement.command_agreement_cases import host_changes
-from benchmarks.agreement.command_agreement_cases.files import LAYOUTS, NAMES
-from benchmarks.agreement.command_agreement_cases.model import Change, Health, Parameters
-from benchmarks.agreement.command_agreement_cases.multicast_changes import (
-    MULTICAST_LAYOUTS,
-    multicast_changes,
-)
-from benchmarks.agreement.command_agreement_cases.switch_changes import SWITCH_CHANGES
+from support.changes.layout_changes import host_changes
+from support.changes.layout_changes.model import Change, Health, Parameters
+from support.changes.layout_changes.multicast_changes import MULTICAST_LAYOUTS, multicast_changes
+from support.changes.layout_changes.switch_changes import SWITCH_CHANGES
+from support.sites.editing import Edit, Files
+from support.sites.layouts import LAYOUTS, NAMES
 
 _TWO_NODE_LAYOUTS = ("qdevice-netgear", "rhel-juniper")
 _KIND_WEIGHTS = {"harmless": 35, "repair": 15, "harmful": 42, "ineffective repair": 8}

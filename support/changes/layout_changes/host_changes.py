@@ -4,16 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from benchmarks.accuracy.rollout_cases.model import Edit, sub
-from benchmarks.agreement.command_agreement_cases.files import append, write
-from benchmarks.agreement.command_agreement_cases.model import (
-    Change,
-    Parameters,
-    harmful,
-    harmless,
-    unlabelled,
-)
-from benchmarks.agreement.command_agreement_cases.switch_changes import below
+from support.changes.layout_changes.model import Change, Parameters, harmful, harmless, unlabelled
+from support.changes.layout_changes.switch_changes import below
+from support.sites.editing import Edit, append, sub, write
 
 NEXT_VERSION = sub("**/corosync.conf", "config_version: 3", "config_version: 4")
 ACCEPT_COROSYNC = "-p udp -m multiport --dports 5404:5412 -j ACCEPT"

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 
-from benchmarks.accuracy.rollout_cases.model import Edit
+from support.sites.editing import Edit
 
 
 class Health(StrEnum):

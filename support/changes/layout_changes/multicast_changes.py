@@ -4,22 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from benchmarks.accuracy.rollout_cases.model import Edit, sub
-from benchmarks.agreement.command_agreement_cases.files import append
-from benchmarks.agreement.command_agreement_cases.host_changes import (
+from support.changes.layout_changes.host_changes import (
     ACCEPT_COROSYNC,
     ACCEPT_MULTICAST,
     ACCEPT_SERVICES,
     input_rules,
 )
-from benchmarks.agreement.command_agreement_cases.model import (
-    Change,
-    Parameters,
-    harmful,
-    harmless,
-    unlabelled,
-)
-from benchmarks.agreement.command_agreement_cases.switch_changes import below, in_block
+from support.changes.layout_changes.model import Change, Parameters, harmful, harmless, unlabelled
+from support.changes.layout_changes.switch_changes import below, in_block
+from support.sites.editing import Edit, append, sub
 
 MULTICAST_LAYOUTS = ("centos-multicast", "pve3-cman", "pve5-multicast")
 

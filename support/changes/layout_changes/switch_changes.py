@@ -4,15 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from benchmarks.accuracy.rollout_cases.model import Edit, sub
-from benchmarks.agreement.command_agreement_cases.files import append
-from benchmarks.agreement.command_agreement_cases.model import (
-    Change,
-    Parameters,
-    harmful,
-    harmless,
-    unlabelled,
-)
+from support.changes.layout_changes.model import Change, Parameters, harmful, harmless, unlabelled
+from support.sites.editing import Edit, append, sub
 
 
 def in_block(file: str, header: str, old: str, new: str) -> Edit:

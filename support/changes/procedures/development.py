@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from benchmarks.accuracy.rollout_cases.model import Files, Procedure, Version, sub
+from support.changes.procedures.model import Procedure, Version
+from support.sites.editing import Files, sub
 
 _PVE = "Proxmox VE Administration Guide"
 _RHEL = "Red Hat, Configuring and managing high availability clusters"

@@ -5,7 +5,8 @@ They were written from the user documentation, and their expected results were d
 
 from __future__ import annotations
 
-from benchmarks.accuracy.rollout_cases.model import Edit, Files, Procedure, Version, sub
+from support.changes.procedures.model import Procedure, Version
+from support.sites.editing import Edit, Files, sub
 
 _PVE = "Proxmox VE Administration Guide"
 _RHEL = "Red Hat, Configuring and managing high availability clusters"

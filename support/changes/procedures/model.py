@@ -1,54 +1,15 @@
-"""The description of a procedure, and the editor that derives its files from a sample site."""
+"""The description of a procedure as edits of a sample site."""
 
 from __future__ import annotations
 
-import re
 import shutil
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from support.sites.editing import Edit, Files
+
 SITES = Path(__file__).with_name("sites")
-
-
-class Files:
-    """A folder with the files of a site. A pattern is a glob that must match at least one file."""
-
-    def __init__(self, folder: Path) -> None:
-        self.folder = folder
-
-    def substitute(self, pattern: str, old: str, new: str) -> None:
-        """Replace a multiline regular expression in every file that matches a pattern."""
-        paths = sorted(self.folder.glob(pattern))
-        assert paths, pattern
-        for path in paths:
-            text, count = re.subn(old, new, path.read_text(), flags=re.MULTILINE)
-            assert count, f"{path} does not contain {old}"
-            path.write_text(text)
-
-    def write(self, name: str, text: str) -> None:
-        """Create or replace a file."""
-        path = self.folder / name
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text(text)
-
-    def read(self, name: str) -> str:
-        """Return the contents of a file."""
-        return (self.folder / name).read_text()
-
-    def copy(self, source: str, target: str) -> None:
-        """Copy a folder."""
-        shutil.copytree(self.folder / source, self.folder / target)
-
-    def remove(self, pattern: str) -> None:
-        """Delete the files and folders that match a pattern."""
-        paths = sorted(self.folder.glob(pattern))
-        assert paths, pattern
-        for path in paths:
-            shutil.rmtree(path) if path.is_dir() else path.unlink()
-
-
-Edit = Callable[[Files], None]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -93,8 +54,3 @@ class Procedure:
             (folder / "steps.txt").write_text("\n".join(version.steps) + "\n")
             arguments += ("--steps", "steps.txt")
         return [*arguments, *version.options]
-
-
-def sub(pattern: str, old: str, new: str) -> Edit:
-    """Return the edit that calls ``Files.substitute``."""
-    return lambda files: files.substitute(pattern, old, new)

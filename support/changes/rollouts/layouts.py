@@ -1,4 +1,4 @@
-"""The healthy sites that the cases edit. They are benchmarks/layouts, adapted to the programs of the lab."""
+"""The healthy sites that the cases edit. They are support/layouts, adapted to the programs of the lab."""
 
 from __future__ import annotations
 
@@ -6,10 +6,10 @@ import shutil
 from dataclasses import dataclass
 from pathlib import Path
 
-from benchmarks.agreement.runbook_cases.edits import Edit, append, insert_after, remove, replace
-from benchmarks.agreement.runbook_lab.site import COROSYNC, PACEMAKER, PROXMOX
+from support.changes.rollouts.edits import Edit, append, insert_after, remove, replace
+from support.sites.stacks import COROSYNC, PACEMAKER, PROXMOX
 
-_BENCHMARKS = Path(__file__).resolve().parents[2]
+_SUPPORT = Path(__file__).resolve().parents[2]
 CONF = "corosync.conf"
 INTERFACES = "pve<n>/etc/network/interfaces"
 PROFILES = "db<n>/etc/NetworkManager/system-connections"
@@ -26,7 +26,7 @@ class Layout:
     def write(self, folder: Path, edits: tuple[Edit, ...]) -> None:
         """Write the site with further edits, in place of any earlier copy."""
         shutil.rmtree(folder, ignore_errors=True)
-        shutil.copytree(_BENCHMARKS / self.source, folder)
+        shutil.copytree(_SUPPORT / self.source, folder)
         for edit in (*self.edits, *edits):
             edit(folder)
 
@@ -107,9 +107,7 @@ ARISTA = Layout(
         *_arista("leaf2", "eno2", "leaf1"),
     ),
 )
-HEARTBEAT = Layout(
-    "heartbeat", "accuracy/rollout_cases/sites/rhel", PACEMAKER, (remove("db<n>/etc/firewalld"),)
-)
+HEARTBEAT = Layout("heartbeat", "changes/procedures/sites/rhel", PACEMAKER, (remove("db<n>/etc/firewalld"),))
 
 WITHOUT_FIREWALLD = remove("db<n>/etc/firewalld")
 """firewalld is the most expensive program of the lab, so only the cases about it keep it."""

@@ -6,16 +6,9 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 
-from benchmarks.agreement.runbook_cases import layouts
-from benchmarks.agreement.runbook_cases.edits import (
-    Edit,
-    append,
-    insert_after,
-    insert_before,
-    remove,
-    replace,
-)
-from benchmarks.agreement.runbook_cases.layouts import (
+from support.changes.rollouts import layouts
+from support.changes.rollouts.edits import Edit, append, insert_after, insert_before, remove, replace
+from support.changes.rollouts.layouts import (
     CONF,
     INTERFACES,
     NETPLAN,

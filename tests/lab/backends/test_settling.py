@@ -17,7 +17,8 @@ from multicast_harness._internal.engine.netns.linux.userns import has_capabiliti
 from multicast_harness._internal.engine.netns.switches import vswitchd
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.plan.build import build_all
-from specs import FLOODING, host_of_both
+
+from tests.lab.specs import FLOODING, host_of_both
 
 pytestmark = [
     pytest.mark.lab,

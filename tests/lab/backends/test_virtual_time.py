@@ -23,7 +23,8 @@ from multicast_harness._internal.engine.virtual import memory
 from multicast_harness._internal.engine.virtual.guest_kernel import command
 from multicast_harness._internal.errors import ExitCode, LabError
 from multicast_harness._internal.plan.build import build_all
-from same_in_the_model import run_both
+
+from tests.lab.same_in_the_model import run_both
 
 pytestmark = pytest.mark.usefixtures("kernel")
 
@@ -199,7 +200,7 @@ traffic:
   totem: {group: 239.192.3.20}
 expect: [{deliver: totem, result: all}]
 """
-NARROW_MACHINE = str(Path(__file__).with_name("narrow_machine.py"))
+NARROW_MACHINE = str(Path(__file__).parents[1] / "narrow_machine.py")
 GUIDE = Path(__file__).parents[3] / "docs/guides/explain.md"
 
 

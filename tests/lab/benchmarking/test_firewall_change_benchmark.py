@@ -2,12 +2,11 @@
 
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
 from multicast_harness._internal.engine.netns.hosts.commands import find_tool
 
-BENCHMARK = Path(__file__).parents[3] / "benchmarks/agreement/firewall_changes.py"
+from support import REPOSITORY
 
 
 @pytest.mark.lab
@@ -16,6 +15,6 @@ BENCHMARK = Path(__file__).parents[3] / "benchmarks/agreement/firewall_changes.p
     reason="nft or iptables is not installed; fix: apt-get install nftables iptables",
 )
 def test_no_generated_change_passes_if_the_kernel_drops_more_packets():
-    command = [sys.executable, BENCHMARK, "--pairs", "50", "--jobs", "1"]
-    result = subprocess.run(command, capture_output=True, text=True, timeout=600, check=False)
+    command = [sys.executable, "-m", "benchmarks.agreement.firewall_changes", "--pairs", "50", "--jobs", "1"]
+    result = subprocess.run(command, cwd=REPOSITORY, capture_output=True, text=True, timeout=600, check=False)
     assert result.returncode == 0, result.stdout + result.stderr

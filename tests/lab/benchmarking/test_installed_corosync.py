@@ -12,6 +12,7 @@ from multicast_harness._internal.engine.netns.linux.userns import has_capabiliti
 
 from benchmarks.agreement import cluster_agreement
 from benchmarks.agreement.cluster_agreement_cases.generator import generate
+from support import REPOSITORY
 
 pytestmark = [
     pytest.mark.lab,
@@ -28,8 +29,10 @@ SEEDS = (642, 463, 113)
 def test_corosync_and_the_model_agree_on_membership_and_quorum(tmp_path: Path) -> None:
     """Event times are left to the full benchmark, because they depend on the load of the host."""
     seeds = ",".join(map(str, SEEDS))
-    command = (sys.executable, cluster_agreement.__file__, "record", tmp_path, "--seeds", seeds)
-    recorded = subprocess.run(command, capture_output=True, text=True, timeout=240, check=True)
+    command = (sys.executable, "-m", cluster_agreement.__name__, "record", tmp_path, "--seeds", seeds)
+    recorded = subprocess.run(
+        command, cwd=REPOSITORY, capture_output=True, text=True, timeout=240, check=True
+    )
     records = []
     for case in map(generate, SEEDS):
         (folder,) = cluster_agreement.real_runs(case, tmp_path)

@@ -1,4 +1,4 @@
-"""``mcast rehearse`` on the sites in benchmarks/layouts, with a few cases of the agreement benchmark."""
+"""``mcast rehearse`` on the sites in support/layouts, with a few cases of the agreement benchmark."""
 
 import shutil
 
@@ -7,7 +7,7 @@ from multicast_harness import rehearse
 from multicast_harness._internal.engine.netns.switches import vswitchd
 
 from benchmarks.agreement.command_agreement import run_case
-from benchmarks.agreement.command_agreement_cases.files import LAYOUTS, NAMES
+from support.sites.layouts import LAYOUTS, NAMES
 
 pytestmark = [
     pytest.mark.lab,

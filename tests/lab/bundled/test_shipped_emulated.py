@@ -13,7 +13,7 @@ from multicast_harness._internal.engine.runner.pool import Pool
 from multicast_harness._internal.engine.runner.session import RunRequest
 from multicast_harness._internal.scenario.profiles import DataPlane
 
-from tests import bundled
+from support.scenarios import bundled
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("labs of a pool")]
 

@@ -24,7 +24,7 @@ from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.plan.serialize.text import digest
 from multicast_harness._internal.scenario.model import VariantRole
 
-from tests import bundled
+from support.scenarios import bundled
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("labs of a pool")]
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.transcripts import follow
+from support.processes.transcripts import follow
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("user-programs")]
 

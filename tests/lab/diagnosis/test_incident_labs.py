@@ -4,7 +4,7 @@ import pytest
 from multicast_harness import diagnose_case
 from multicast_harness._internal.engine.netns.hosts.commands import find_tool
 
-from tests.past_incidents import write_blocked_flap
+from support.sites.past_incidents import write_blocked_flap
 
 pytestmark = [
     pytest.mark.lab,

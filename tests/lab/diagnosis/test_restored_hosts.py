@@ -39,7 +39,7 @@ CHANGES = (
 @pytest.mark.slow
 @pytest.mark.parametrize("form", ["collect", "sosreport"])
 def test_each_change_is_restored_reset_and_undone(form, tmp_path):
-    script = Path(__file__).with_name("restored_hosts.py")
+    script = Path(__file__).parents[1] / "restored_hosts.py"
     arguments = (HEALTHY, "\n".join(CHANGES), form, tmp_path)
     done = subprocess.run(
         ["unshare", "--map-root-user", "--net", sys.executable, script, *arguments],

@@ -5,7 +5,7 @@ from multicast_harness import diagnose_case
 from multicast_harness._internal.engine.netns.hosts.commands import find_tool
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 
-from tests.sosreports import RULES, write_sosreport
+from support.sites.sosreports import RULES, write_sosreport
 
 pytestmark = [
     pytest.mark.lab,

@@ -11,22 +11,21 @@ from itertools import count
 from pathlib import Path
 
 import pytest
-from firewall_stage import ETH_P_ALL, FENCE_TYPE, LIMIT_S, MARK, frame, ip_packet
 from hypothesis import HealthCheck, assume, given, settings
 from hypothesis import strategies as st
 from multicast_harness._internal.engine.netns.links.fabric import Fabric
 from multicast_harness._internal.engine.netns.linux.namespaces import inside
 from multicast_harness._internal.plan.types.filtering import dropping_rule
-from specs import FLOODING, host_of_both
-from test_packet_filter import COMING
-from test_packet_filter import pytestmark as _needs
-from test_packet_filter_generated import matches, one_of
 
-from tests.model.predicted import plan_of
+from support.scenarios.predicted import plan_of
+from tests.lab.firewall_stage import ETH_P_ALL, FENCE_TYPE, LIMIT_S, MARK, frame, ip_packet
+from tests.lab.firewalls.rule_comparison import COMING, MARKERS
+from tests.lab.firewalls.rule_strategies import matches, one_of
+from tests.lab.specs import FLOODING, host_of_both
 
 SETTINGS = Path("/proc/sys/net/bridge")
 pytestmark = [
-    *_needs,
+    *MARKERS,
     pytest.mark.skipif(
         not SETTINGS.exists(), reason="br_netfilter is not loaded; fix: modprobe br_netfilter"
     ),

@@ -6,12 +6,13 @@ import subprocess
 from ipaddress import ip_address
 
 import pytest
-from firewall_stage import OWN, firewall_stage
 from multicast_harness._internal.diagnostics.diagnosis import diagnose
 from multicast_harness._internal.engine.netns.linux.namespaces import inside
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 from multicast_harness._internal.ingest.outputs.read import read
 from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
+
+from tests.lab.firewall_stage import OWN, firewall_stage
 
 TOOLS = ("iptables", "ip6tables", "nft")
 pytestmark = [

@@ -6,7 +6,6 @@ from dataclasses import replace
 from ipaddress import ip_address, ip_interface
 
 import pytest
-from firewall_stage import OWN, firewall_stage
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.facts import Family, Filtered
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.flows import DEFAULT_FLOWS
@@ -24,6 +23,8 @@ from multicast_harness._internal.ingest.outputs.read import read
 from multicast_harness._internal.net.protocols.firewall.host import HostFirewall
 from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
 from multicast_harness._internal.plan.settings.firewall import read_rules
+
+from tests.lab.firewall_stage import OWN, firewall_stage
 
 pytestmark = [
     pytest.mark.lab,

@@ -189,7 +189,7 @@ def test_rule_that_a_program_loads_is_not_bypassed(backend, tmp_path, request):
         "import socket; sock = socket.socket(type=socket.SOCK_DGRAM); "
         "sock.setsockopt(0, socket.IP_MULTICAST_TTL, 8); sock.sendto(b'tick', ('239.9.9.9', 7000))"
     )
-    receiver = str(Path(__file__).with_name("ordinary_receiver.py"))
+    receiver = str(Path(__file__).parents[1] / "ordinary_receiver.py")
     received = []
 
     def send_before_and_after_the_rule():

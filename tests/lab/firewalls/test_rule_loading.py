@@ -10,7 +10,7 @@ from multicast_harness._internal.engine.netns.hosts import rule_loader
 from multicast_harness._internal.engine.netns.hosts.commands import find_tool
 from multicast_harness._internal.site.lab_rules import rewrite_for_lab
 
-from tests import logging_rules
+from support.sites import logging_rules
 
 pytestmark = [
     pytest.mark.lab,

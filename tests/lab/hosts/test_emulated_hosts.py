@@ -5,7 +5,8 @@ from ipaddress import IPv4Address
 import pytest
 from multicast_harness._internal.net.wire import igmp, pim
 from multicast_harness._internal.net.wire.membership import Leave, Query, RecordReport, Report
-from seen_at_a_port import SeenRun
+
+from tests.lab.seen_at_a_port import SeenRun
 
 pytestmark = pytest.mark.lab
 

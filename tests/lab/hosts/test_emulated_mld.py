@@ -5,7 +5,8 @@ from ipaddress import IPv6Address
 import pytest
 from multicast_harness._internal.net.wire import mld, pim
 from multicast_harness._internal.net.wire.membership import Leave, Query, RecordReport, RecordType, Report
-from seen_at_a_port import SeenRun
+
+from tests.lab.seen_at_a_port import SeenRun
 
 pytestmark = pytest.mark.lab
 

@@ -13,7 +13,7 @@ from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.workflows.rehearsal.host_links import host_table
 from multicast_harness._internal.workflows.rehearsal.links import LinkTable, reconcile
 
-from tests.rehearsed_hosts import ovs_host, parse_host, stanza
+from support.sites.rehearsed_hosts import ovs_host, parse_host, stanza
 
 pytestmark = [
     pytest.mark.lab,

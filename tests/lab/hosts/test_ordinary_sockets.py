@@ -18,7 +18,7 @@ SETTLED_S = 3
 """The time after a step at which the reports have been sent and the switch has processed a leave."""
 CREATE = "ip link add link eth0 name {0} type macvlan", "ip link set {0} up"
 PYTHON = (sys.executable, "-S")
-RECEIVER = str(Path(__file__).with_name("ordinary_receiver.py"))
+RECEIVER = str(Path(__file__).parents[1] / "ordinary_receiver.py")
 SENDER = f"""\
 import socket, time
 sock = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)

@@ -1,7 +1,8 @@
 """Nodes with two interfaces in one network: the kernel and the model answer by the same one."""
 
 import pytest
-from same_in_the_model import run_both
+
+from tests.lab.same_in_the_model import run_both
 
 SCENARIO = """\
 scenario: two interfaces in one network, which go down and come back

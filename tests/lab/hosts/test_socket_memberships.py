@@ -5,7 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from same_in_the_model import run_both
+
+from tests.lab.same_in_the_model import run_both
 
 pytestmark = pytest.mark.lab
 

@@ -4,7 +4,8 @@ import pytest
 from multicast_harness._internal.net.protocols.dialect import read
 from multicast_harness._internal.net.wire import pcap
 from multicast_harness._internal.net.wire.membership import Query, RecordReport, Report
-from same_in_the_model import run_both
+
+from tests.lab.same_in_the_model import run_both
 
 pytestmark = pytest.mark.lab
 

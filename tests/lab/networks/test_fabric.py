@@ -34,10 +34,10 @@ from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, Unregistered
 from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
-from read_back import ReadablePlane
-from specs import host
 
 from tests.lab import another_user
+from tests.lab.read_back import ReadablePlane
+from tests.lab.specs import host
 
 pytestmark = [
     pytest.mark.lab,
@@ -555,7 +555,7 @@ def test_unprivileged_user_can_build_lab() -> None:
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 assert not has_capabilities()
 """
-    after = f"sys.path.insert(0, {str(Path(__file__).parent)!r})\n"
+    after = f"sys.path.insert(0, {str(Path(__file__).parents[1])!r})\n"
     after += """
 import os
 from read_back import ANY_SOURCE, ReadablePlane

@@ -32,7 +32,8 @@ from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
 from multicast_harness._internal.plan.types.model import End
-from specs import host
+
+from tests.lab.specs import host
 
 pytestmark = pytest.mark.lab
 needs_capabilities = pytest.mark.skipif(

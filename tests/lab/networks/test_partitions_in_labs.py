@@ -5,8 +5,8 @@ import sys
 import pytest
 from multicast_harness._internal.workflows.testing import open_lab
 
+from support.scenarios import partition_cases
 from tests.lab.same_in_the_model import run_both
-from tests.model import partition_cases
 
 pytestmark = pytest.mark.lab
 

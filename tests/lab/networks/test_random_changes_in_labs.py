@@ -10,10 +10,10 @@ import os
 import pytest
 from multicast_harness import run_scenario
 
-from tests.parity.run import seeds_in
-from tests.random_changes import generate, mismatches, plan_from
+from support.scenarios.random_changes import generate, mismatches, plan_from
+from support.seeds import parse_seeds
 
-SEEDS = seeds_in(os.environ.get("CHANGE_SEEDS", "1"))
+SEEDS = parse_seeds(os.environ.get("CHANGE_SEEDS", "1"))
 
 pytestmark = pytest.mark.lab
 

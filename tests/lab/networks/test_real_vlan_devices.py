@@ -7,7 +7,8 @@ from multicast_harness._internal.engine.netns.linux import layers
 from multicast_harness._internal.engine.netns.network.real_devices import RealDevices
 from multicast_harness._internal.net.wire import pcap
 from multicast_harness._internal.plan.build import build_all
-from same_in_the_model import run_both
+
+from tests.lab.same_in_the_model import run_both
 
 HYPERVISORS = """\
 scenario: two hypervisors on LACP trunks, with a querier in the office VLAN

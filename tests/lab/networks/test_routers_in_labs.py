@@ -1,7 +1,8 @@
 """Routers between networks: what they pass on in a lab is what the model says."""
 
 import pytest
-from same_in_the_model import run_both
+
+from tests.lab.same_in_the_model import run_both
 
 IN_A_ROW = """\
 scenario: three networks in a row, a cable that delays, and a router that starts later

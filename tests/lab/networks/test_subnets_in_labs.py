@@ -1,7 +1,8 @@
 """With several subnets, the kernel and the model deliver the same datagrams."""
 
 import pytest
-from same_in_the_model import run_both
+
+from tests.lab.same_in_the_model import run_both
 
 SUBNETS = """\
 scenario: two subnets on one switch, a wrong prefix length and a routed subnet

@@ -1,7 +1,8 @@
 """The kernel's VXLAN between hypervisors does what the model says, over a router too."""
 
 import pytest
-from same_in_the_model import run_both
+
+from tests.lab.same_in_the_model import run_both
 
 SCENARIO = """\
 scenario: guests on three hypervisors, the third behind a router

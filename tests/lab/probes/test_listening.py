@@ -24,7 +24,8 @@ from multicast_harness._internal.net.sockets.memberships import memberships
 from multicast_harness._internal.net.sockets.sniffer import Sniffer
 from multicast_harness._internal.net.wire import ethernet, ipv4
 from multicast_harness._internal.net.wire.membership import Query, Report
-from specs import host
+
+from tests.lab.specs import host
 
 pytestmark = [
     pytest.mark.lab,

@@ -24,7 +24,8 @@ from multicast_harness._internal.engine.netns.links.fabric import Fabric
 from multicast_harness._internal.engine.netns.linux.namespaces import inside
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 from multicast_harness._internal.net.sockets import bpf
-from specs import FLOODING, host_of_both
+
+from tests.lab.specs import FLOODING, host_of_both
 
 pytestmark = [
     pytest.mark.lab,

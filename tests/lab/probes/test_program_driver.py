@@ -25,7 +25,8 @@ from multicast_harness._internal.net.protocols.probes.program import (
 from multicast_harness._internal.net.sockets.driver import Driver
 from multicast_harness._internal.net.sockets.groups import InterfaceSelector
 from multicast_harness._internal.net.sockets.loop import Loop
-from specs import FLOODING, host
+
+from tests.lab.specs import FLOODING, host
 
 pytestmark = [
     pytest.mark.lab,

@@ -29,7 +29,8 @@ from multicast_harness._internal.engine.netns.linux.userns import has_capabiliti
 from multicast_harness._internal.net.protocols.probes.program import Cast
 from multicast_harness._internal.net.protocols.probes.ssmping_statistics import AnswerStatistics
 from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
-from specs import FLOODING, host_of_both
+
+from tests.lab.specs import FLOODING, host_of_both
 
 pytestmark = [
     pytest.mark.lab,

@@ -11,7 +11,8 @@ from multicast_harness._internal.engine.runner.backends import first_available
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
 from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
-from tool_plans import SNOOPS, Run, asmping, tool
+
+from tests.lab.tool_plans import SNOOPS, Run, asmping, tool
 
 pytestmark = pytest.mark.lab
 

@@ -9,10 +9,11 @@ import subprocess
 import time
 from pathlib import Path
 
-import another_user
 import pytest
 from multicast_harness._internal.plan.types.implementations import Made
-from tool_plans import asmping, plan_with, tool
+
+from tests.lab import another_user
+from tests.lab.tool_plans import asmping, plan_with, tool
 
 pytestmark = [
     pytest.mark.lab,

@@ -23,7 +23,7 @@ from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
 from multicast_harness._internal.plan.workloads.omping import PlanOmping
 from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 
-from tests.probe_tools import probe_tool
+from support.scenarios.probe_tools import probe_tool
 
 pytestmark = pytest.mark.lab
 NEEDS_SSMPING = pytest.mark.skipif(shutil.which("asmping") is None, reason="apt-get install ssmping")

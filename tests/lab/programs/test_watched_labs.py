@@ -7,7 +7,7 @@ import pytest
 from multicast_harness._internal.analysis.observations.model import Ended
 from multicast_harness._internal.analysis.observations.record import read
 
-from tests.unit.reporting.tui.terminal import Terminal
+from support.processes.terminal import Terminal
 
 pytestmark = pytest.mark.lab
 

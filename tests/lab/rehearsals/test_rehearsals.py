@@ -11,7 +11,7 @@ from multicast_harness._internal.workflows.needs.multicast import MulticastDeliv
 from multicast_harness._internal.workflows.rehearsal.rehearser import Rehearser
 from multicast_harness._internal.workflows.replica.scenario_runs import ScenarioRuns
 
-from tests.unit.workflows.rehearsal.test_multicast_prediction import with_querier
+from support.sites.multicast_sites import with_querier
 
 pytestmark = [
     pytest.mark.lab,

@@ -5,7 +5,7 @@ import shutil
 import pytest
 from multicast_harness import rehearse
 
-from tests.remedies import REMEDIES
+from support.changes.remedies import REMEDIES
 
 pytestmark = [
     pytest.mark.lab,

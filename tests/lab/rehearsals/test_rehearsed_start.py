@@ -6,7 +6,7 @@ import pytest
 from multicast_harness import rehearse
 from multicast_harness._internal.assumptions import AssumptionCode
 
-from tests.collected_sites import DOWN, INTERFACES, interfaces_file, listings, write_fix, write_site
+from support.sites.collected_sites import DOWN, INTERFACES, interfaces_file, listings, write_fix, write_site
 
 pytestmark = [
     pytest.mark.lab,

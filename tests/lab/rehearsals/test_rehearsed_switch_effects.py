@@ -5,9 +5,9 @@ import shutil
 import pytest
 from multicast_harness import rehearse
 
-from tests.unit.workflows.rehearsal import switch_effect_sites as sites
-from tests.unit.workflows.rehearsal.generated_sites import Site
-from tests.unit.workflows.rehearsal.switch_effect_sites import BOND, SINGLE, catalyst, nexus, routeros
+from support.sites import switch_effect_sites as sites
+from support.sites.generated_sites import Site
+from support.sites.switch_effect_sites import BOND, SINGLE, catalyst, nexus, routeros
 
 pytestmark = [
     pytest.mark.lab,

@@ -11,7 +11,8 @@ from multicast_harness._internal.net.protocols.dialect import is_general_query
 from multicast_harness._internal.workflows.calibration.bench import Bench
 from multicast_harness._internal.workflows.calibration.driver import run_procedure
 from multicast_harness._internal.workflows.calibration.procedure import Procedure, Stage
-from staging_switch import bench, unchecked_ports
+
+from support.fakes.staging_switch import bench, unchecked_ports
 
 pytestmark = [
     pytest.mark.lab,

@@ -30,8 +30,9 @@ from multicast_harness._internal.net.protocols.storm_control import PortLimit
 from multicast_harness._internal.net.sockets.bpf import CONTROL_FRAMES
 from multicast_harness._internal.net.sockets.packet import Tap
 from multicast_harness._internal.net.wire.membership import Address
-from read_back import ReadablePlane
-from stage import LONG_OPTIONS, MARK, ROUTER_ALERT, Stage, frame, icmpv6, mac_of, stage
+
+from tests.lab.read_back import ReadablePlane
+from tests.lab.stage import LONG_OPTIONS, MARK, ROUTER_ALERT, Stage, frame, icmpv6, mac_of, stage
 
 pytestmark = [
     pytest.mark.lab,

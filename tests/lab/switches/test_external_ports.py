@@ -10,7 +10,6 @@ from contextlib import closing
 from ipaddress import IPv4Address
 
 import pytest
-from another_user import NOBODY
 from multicast_harness import open_lab
 from multicast_harness._internal.engine.netns.external import cabling_check, preflight
 from multicast_harness._internal.engine.netns.external import ports as module
@@ -23,7 +22,9 @@ from multicast_harness._internal.errors import ArgumentError, HostError
 from multicast_harness._internal.net.sockets.packet import Tap
 from multicast_harness._internal.net.wire import ethernet, igmp
 from multicast_harness._internal.net.wire.membership import Query, Report
-from staging_switch import bench, unchecked_ports
+
+from support.fakes.staging_switch import bench, unchecked_ports
+from tests.lab.another_user import NOBODY
 
 pytestmark = [
     pytest.mark.lab,

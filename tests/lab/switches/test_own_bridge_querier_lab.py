@@ -3,7 +3,7 @@
 import pytest
 from multicast_harness import run_scenario
 
-from tests.own_bridge_querier import MEASURED, write_scenario
+from support.scenarios.own_bridge_querier import MEASURED, write_scenario
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel")]
 

@@ -4,8 +4,8 @@ import shutil
 
 import pytest
 
+from support.scenarios.filter_cases import CASES, VRRP_SCENARIO, scenario_text
 from tests.lab.same_in_the_model import run_both
-from tests.model.filter_cases import CASES, VRRP_SCENARIO, scenario_text
 
 pytestmark = pytest.mark.lab
 

@@ -15,7 +15,8 @@ from multicast_harness._internal.engine.runner.events import PhaseEntered
 from multicast_harness._internal.engine.runner.stored_runs import load
 from multicast_harness._internal.errors import ExitCode, HostError
 from multicast_harness._internal.reporting.text import outcomes
-from staging_switch import bench
+
+from support.fakes.staging_switch import bench
 
 pytestmark = [
     pytest.mark.lab,

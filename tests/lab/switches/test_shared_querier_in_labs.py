@@ -1,7 +1,8 @@
 """Bridges with one querier state for all VLANs behave in a lab as they do in the model."""
 
 import pytest
-from same_in_the_model import run_both
+
+from tests.lab.same_in_the_model import run_both
 
 pytestmark = pytest.mark.lab
 

@@ -29,7 +29,8 @@ from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.by_protocol import ByProtocol
 from multicast_harness._internal.plan.types.model import PlanSwitch
 from multicast_harness._internal.scenario.loader import load
-from stage import Stage, frame
+
+from tests.lab.stage import Stage, frame
 
 pytestmark = [
     pytest.mark.lab,

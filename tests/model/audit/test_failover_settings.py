@@ -9,7 +9,7 @@ from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.scenario.loader import load
 from multicast_harness._internal.workflows.fix.search import find_fixes
 
-from tests.model.test_audit_returns import CATALYST, COROSYNC, FAST, HOST, NODE, PORT
+from tests.model.audit.catalyst_site import CATALYST, COROSYNC, FAST, HOST, NODE, PORT
 
 pytestmark = pytest.mark.slow
 NUMBERS = (1, 2, 3)

@@ -9,9 +9,9 @@ import pytest
 from multicast_harness._internal.cli import execute
 
 from benchmarks.accuracy.change_gate import DEFAULT_SEED, Result, main, run_case, unmet_requirements
-from benchmarks.accuracy.change_gate_cases.cases import every_edit, generate, make_case
-from benchmarks.accuracy.change_gate_cases.sites import EDITS, PLATFORMS
-from benchmarks.accuracy.change_gate_cases.template import source
+from support.changes.labelled_edits.cases import every_edit, generate, make_case
+from support.changes.labelled_edits.sites import EDITS, PLATFORMS
+from support.changes.labelled_edits.template import source
 
 
 @pytest.mark.slow

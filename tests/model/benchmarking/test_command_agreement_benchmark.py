@@ -5,17 +5,14 @@ from collections import Counter
 
 import pytest
 
-from benchmarks.accuracy.rollout_cases.model import Files
 from benchmarks.agreement.command_agreement import main, run_case
 from benchmarks.agreement.command_agreement_cases.commands import CHECK, LAB, PREDICTION, Statement
-from benchmarks.agreement.command_agreement_cases.files import LAYOUTS, NAMES
-from benchmarks.agreement.command_agreement_cases.generator import general_changes, generate
-from benchmarks.agreement.command_agreement_cases.model import Health, Parameters
-from benchmarks.agreement.command_agreement_cases.multicast_changes import (
-    MULTICAST_LAYOUTS,
-    multicast_changes,
-)
 from benchmarks.agreement.command_agreement_cases.scoring import Record, meets_threshold
+from support.changes.layout_changes.generator import general_changes, generate
+from support.changes.layout_changes.model import Health, Parameters
+from support.changes.layout_changes.multicast_changes import MULTICAST_LAYOUTS, multicast_changes
+from support.sites.editing import Files
+from support.sites.layouts import LAYOUTS, NAMES
 
 
 def contents(folder):

@@ -3,7 +3,7 @@
 import pytest
 
 from benchmarks.accuracy.missing_input import COMMANDS, RIGHT, WRONG, generate, run_trial
-from benchmarks.agreement.command_agreement_cases.files import NAMES
+from support.sites.layouts import NAMES
 
 SEEDS = (*range(28), *range(56, 84, 3))
 """Every layout with a safe and a harmful change, and every omission. The benchmark runs more seeds."""

@@ -6,8 +6,9 @@ import pytest
 from multicast_harness._internal.analysis.explanation import HopKind, explain
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.verdicts.judge import judge
-from predicted import plan_of, records_of
-from shipped import by_file, records
+
+from support.scenarios.predicted import plan_of, records_of
+from tests.model.shipped import by_file, records
 
 WITH_STREAMS = by_file(lambda file: file.stem.removesuffix(".scenario"), lambda plan: bool(plan.streams))
 MAX_STREAMS = 6

@@ -15,7 +15,8 @@ from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.scenario.loader import load
 from multicast_harness._internal.scenario.model import VariantRole
 from multicast_harness._internal.workflows.fix.search import apply_changes, meets_expectations
-from shipped import PLANS, by_file, records
+
+from tests.model.shipped import PLANS, by_file, records
 
 
 class RecordedBatch(Batch):

@@ -11,7 +11,8 @@ from itertools import product
 import pytest
 from multicast_harness._internal.analysis.verdicts.judge import Status, judge
 from multicast_harness._internal.scenario.model import VariantRole
-from shipped import PLANS, records, together
+
+from tests.model.shipped import PLANS, records, together
 
 pytestmark = pytest.mark.slow
 

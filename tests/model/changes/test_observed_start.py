@@ -16,7 +16,7 @@ from multicast_harness._internal.workflows.needs.start_comparison import (
 )
 from multicast_harness._internal.workflows.needs.versions import resolve_versions
 
-from tests.collected_sites import (
+from support.sites.collected_sites import (
     DOWN,
     INTERFACES,
     NO_CARRIER,

@@ -3,7 +3,7 @@
 import pytest
 from multicast_harness import check_change
 
-from tests.unit.workflows.rehearsal.generated_sites import Site
+from support.sites.generated_sites import Site
 
 pytestmark = pytest.mark.slow
 

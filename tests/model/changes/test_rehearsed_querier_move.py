@@ -6,7 +6,7 @@ import pytest
 from multicast_harness import check_change, rehearse
 from multicast_harness._internal.workflows.needs.delivery_check import HOUR_S, RESTART_S, DeliveryLoss
 
-from tests.remedies import REMEDIES
+from support.changes.remedies import REMEDIES
 
 
 @pytest.mark.slow

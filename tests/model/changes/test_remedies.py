@@ -3,7 +3,7 @@
 import pytest
 from multicast_harness import check_change
 
-from tests.remedies import REMEDIES
+from support.changes.remedies import REMEDIES
 
 pytestmark = [pytest.mark.slow, pytest.mark.parametrize("remedy", REMEDIES, ids=lambda remedy: remedy.name)]
 

@@ -27,7 +27,7 @@ from multicast_harness._internal.workflows.planned.origin import apply_to_origin
 
 pytestmark = pytest.mark.slow
 
-LAYOUTS = Path(__file__).parents[3] / "benchmarks/layouts"
+LAYOUTS = Path(__file__).parents[3] / "support/layouts"
 SUPPORT_CASE = Path(__file__).parents[3] / "examples/support-case"
 PROFILE = "ex2200.profile.yaml"
 SHORT_MEMBERSHIP = """\

@@ -8,8 +8,8 @@ import shutil
 import pytest
 from multicast_harness import check_change, rehearse
 
-from benchmarks.agreement.command_agreement_cases.files import LAYOUTS, NAMES
-from benchmarks.agreement.command_agreement_cases.generator import generate
+from support.changes.layout_changes.generator import generate
+from support.sites.layouts import LAYOUTS, NAMES
 
 CISCO_QOS = """\
 class-map match-all BACKUP

@@ -3,7 +3,7 @@
 import pytest
 from multicast_harness._internal.analysis.verdicts.judge import Status, judge
 
-from tests.model.predicted import plan_of, records_of
+from support.scenarios.predicted import plan_of, records_of
 
 HEAD = "scenario: A cluster\nsource: a test\nspeed: 30\nduration: 20s\n"
 TAIL = (

@@ -5,7 +5,7 @@ import json
 import pytest
 from multicast_harness._internal.analysis.verdicts.judge import Status, judge
 
-from tests.model.predicted import history_of, plan_of, records_of
+from support.scenarios.predicted import history_of, plan_of, records_of
 
 CASES = {
     "older-node-starts-last": ((8, 8, 7), {"n3": "6s"}, ["n1", "n2"]),

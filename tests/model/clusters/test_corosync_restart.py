@@ -7,7 +7,8 @@ from multicast_harness._internal.engine.netns.persistent.live_limits import chec
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.plan.live_steps import StepError
 from multicast_harness._internal.plan.types.model import ActionKind
-from predicted import history_of, plan_of
+
+from support.scenarios.predicted import history_of, plan_of
 
 SCENARIO = """
     scenario: restart

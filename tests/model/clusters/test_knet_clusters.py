@@ -10,7 +10,7 @@ from multicast_harness._internal.net.protocols.knet.link import Link
 from multicast_harness._internal.plan.knet_warnings import find_narrow_paths
 from multicast_harness._internal.reporting.timeline.builder import build_timeline
 
-from tests.model.predicted import plan_of, records_of
+from support.scenarios.predicted import plan_of, records_of
 
 WHOLE = "{cluster: ring, at: 30s, ring: whole}"
 CUT = "{at: 12s, silence: {between: [n3, sw1]}}"

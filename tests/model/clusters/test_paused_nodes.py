@@ -8,7 +8,8 @@ from multicast_harness._internal.analysis.observations.model import ToolEnded
 from multicast_harness._internal.analysis.verdicts.fencing import assess_cluster
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.plan.types.model import ActionKind, Cast
-from predicted import history_of, plan_of, records_of
+
+from support.scenarios.predicted import history_of, plan_of, records_of
 
 SCENARIO = """
     scenario: pauses

@@ -7,7 +7,8 @@ from multicast_harness._internal.analysis.verdicts.judge import judge_history
 from multicast_harness._internal.engine.netns.network.limits import refusals
 from multicast_harness._internal.net.protocols.quorum.qdevice import QDevice
 from multicast_harness._internal.reporting.timeline.builder import quorum_events
-from predicted import history_of, plan_of
+
+from support.scenarios.predicted import history_of, plan_of
 
 SCENARIO = """
     scenario: quorum

@@ -5,7 +5,7 @@ import json
 import pytest
 from multicast_harness._internal.analysis.verdicts.judge import Status, judge
 
-from tests.model.predicted import plan_of, records_of
+from support.scenarios.predicted import plan_of, records_of
 
 ESTABLISHED_ONLY = [
     "-P INPUT DROP",

@@ -6,8 +6,8 @@ import pytest
 from multicast_harness._internal.analysis.verdicts.judge import Status, judge
 from multicast_harness._internal.ingest.outputs.read import read
 
-from tests.model.predicted import plan_of, records_of
-from tests.unit.diagnostics.diagnosis.test_traffic_in_use import PORT, cluster, probable
+from support.scenarios.predicted import plan_of, records_of
+from support.sites.firewalled_cluster import PORT, cluster, probable
 
 
 def stateful(*chains):

@@ -16,7 +16,8 @@ from multicast_harness._internal.analysis.observations.model import (
 from multicast_harness._internal.analysis.verdicts.judge import judge
 from multicast_harness._internal.engine.model.simulation import Simulation
 from multicast_harness._internal.engine.runner import load
-from predicted import plan_of
+
+from support.scenarios.predicted import plan_of
 
 SCENARIO = """\
 scenario: a cluster

@@ -17,12 +17,12 @@ from multicast_harness._internal.workflows.case.choice import create_ranking
 from multicast_harness._internal.workflows.needs.cluster_versions import resolve_clusters
 from multicast_harness._internal.workflows.planned.folder import planned_site
 
-from tests.collected_sites import write_site
+from support.sites.collected_sites import write_site
 
 pytestmark = pytest.mark.slow
 
 RECORDED = Path(__file__).parent / "recorded_faults"
-LAYOUTS = Path(__file__).parents[3] / "benchmarks/layouts"
+LAYOUTS = Path(__file__).parents[3] / "support/layouts"
 CONF = "/etc/corosync/corosync.conf"
 AMPLE_S = 3600
 BRIEF_S = 0.01

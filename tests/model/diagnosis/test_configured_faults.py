@@ -10,7 +10,7 @@ from multicast_harness._internal.reporting.case import ReproductionStatus
 
 pytestmark = pytest.mark.slow
 
-LAYOUTS = Path(__file__).parents[3] / "benchmarks/layouts"
+LAYOUTS = Path(__file__).parents[3] / "support/layouts"
 INTERFACES = "etc/network/interfaces"
 
 

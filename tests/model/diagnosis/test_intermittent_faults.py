@@ -7,7 +7,7 @@ import multicast_harness as mcast
 import pytest
 from multicast_harness._internal.errors import ExitCode
 
-from tests.model.test_support_case import NODES, WHOLE, corosync_conf, quorumtool, switch, write_archive
+from tests.model.diagnosis.case_files import NODES, WHOLE, corosync_conf, quorumtool, switch, write_archive
 
 START = datetime(2025, 3, 3, 12, tzinfo=UTC)
 STARTED = (0, "[TOTEM ] Initializing transport (UDP/IP Multicast).")

@@ -20,7 +20,7 @@ from multicast_harness._internal.workflows.planned.peer_files import peer_patche
 
 pytestmark = pytest.mark.slow
 
-LAYOUTS = Path(__file__).parents[3] / "benchmarks/layouts"
+LAYOUTS = Path(__file__).parents[3] / "support/layouts"
 INTERFACES = "etc/network/interfaces"
 
 

@@ -9,7 +9,7 @@ import re
 import pytest
 from multicast_harness import diagnose_case, import_configurations, predict
 
-from tests.model.generated_sites import generate
+from tests.model.diagnosis.generated_sites import generate
 
 SEEDS = int(os.environ.get("MCAST_AGREEMENT_SEEDS", "24"))
 PORT_FAULTS = {

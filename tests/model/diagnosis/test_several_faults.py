@@ -3,7 +3,7 @@
 import multicast_harness as mcast
 import pytest
 
-from tests.model.test_support_case import corosync_conf, quorumtool
+from tests.model.diagnosis.case_files import corosync_conf, quorumtool
 
 DROPS = "iptables-save\n*filter\n:INPUT ACCEPT [0:0]\n-A INPUT -p udp --dport 5405 -j DROP\nCOMMIT\n"
 

@@ -19,8 +19,8 @@ from multicast_harness._internal.workflows.needs.cablings.search import Cablings
 from multicast_harness._internal.workflows.needs.start_comparison import agrees_with_evidence
 from multicast_harness._internal.workflows.trial import TimedBatch
 
-from tests.collected_sites import write_site
-from tests.symptom_sites import PHASES, Evidence, Fault, write_case
+from support.sites.collected_sites import write_site
+from support.sites.symptom_sites import PHASES, Evidence, Fault, write_case
 
 RECORDED = Path(__file__).parent / "recorded_symptoms"
 """Trimmed archives from labs with corosync 3.1.7, whose switch files and systemd logs were scripted."""

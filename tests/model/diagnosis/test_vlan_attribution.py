@@ -5,7 +5,7 @@ from multicast_harness import import_configurations
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.workflows.case.attribution import UNCLASSIFIED, explained_causes
 
-from tests.model.test_unevaluated_input import KNET_CONF, NODES, write
+from support.sites.pasted_sessions import KNET_CONF, NODES, write
 
 
 def plan_with_second_link_of_n3_in(folder, vlan):

@@ -18,8 +18,8 @@ from multicast_harness._internal.reporting.diagram.layout import lay_out
 from multicast_harness._internal.reporting.timeline.builder import build_timeline
 from multicast_harness._internal.reporting.timeline.model import EventKind
 
-from tests.random_causes import cause_of, compare_losses
-from tests.random_changes import generate, plan_from
+from support.scenarios.random_causes import cause_of, compare_losses
+from support.scenarios.random_changes import generate, plan_from
 
 NETWORK = """
 switches:

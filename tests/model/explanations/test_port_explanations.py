@@ -8,7 +8,8 @@ from multicast_harness._internal.analysis.explanation import explain, lines
 from multicast_harness._internal.analysis.verdicts.judge import judge
 from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.plan.build import build_all
-from predicted import history_of, plan_of
+
+from support.scenarios.predicted import history_of, plan_of
 
 SCENARIOS = Path(__file__).parents[3] / "scenarios"
 

@@ -7,9 +7,9 @@ from multicast_harness._internal.cli import execute
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.ingest.load import load_site
 
-from tests.model.test_observed_faults import NO_DEVICE
-from tests.model.test_pasted_interfaces import NO_CARRIER, PROMPT, SITE, link, tagged
-from tests.model.test_unevaluated_input import CONF, NODES, interfaces, status, write
+from support.sites.pasted_sessions import CONF, NODES, interfaces, status, write
+from tests.model.importing.interface_listings import NO_CARRIER, PROMPT, SITE, link, tagged
+from tests.model.importing.missing_device import NO_DEVICE
 
 SHELL = "root@n1:~# "
 BRIEF = SHELL + "ip -br address\nlo    UNKNOWN    127.0.0.1/8\neno1    {}    10.0.0.1/24\n"

@@ -13,6 +13,8 @@ from multicast_harness._internal.api.importing import read_inputs
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.errors import ExitCode
 
+from tests.model.importing.missing_device import NO_DEVICE
+
 NODES = (1, 2, 3)
 QUORUM, LINKS = "corosync-quorumtool -s", "corosync-cfgtool -s"
 NFT, SYSCTL, HOSTS = "nft list ruleset", "sysctl -a", "cat /etc/hosts"
@@ -20,7 +22,6 @@ LINK_DOWN = (
     "Local node ID 1, transport knet\nLINK ID 0 udp\n\taddr\t= 10.0.0.1\n\tstatus:\n"
     "\t\tnodeid: 1:\tlocalhost\n\t\tnodeid: 2:\tconnected\n\t\tnodeid: 3:\tdisconnected\n"
 )
-NO_DEVICE = "corosync-qdevice-tool: Can't connect to QDevice socket (is QDevice running?): No such file\n"
 
 
 def status(members=NODES, *, expected=3, flags="Quorate"):

@@ -8,7 +8,7 @@ import pytest
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.workflows.case.incident import experiment, result
 
-from tests.past_incidents import NODES, carrier, isolation, write_blocked_flap, write_site
+from support.sites.past_incidents import NODES, carrier, isolation, write_blocked_flap, write_site
 
 pytestmark = pytest.mark.slow
 RULES = "0:\tfrom all lookup local\n{}32766:\tfrom all lookup main\n32767:\tfrom all lookup default\n"

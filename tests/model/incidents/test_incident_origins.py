@@ -5,7 +5,7 @@ import pytest
 from multicast_harness._internal.diagnostics.diagnosis.incidents.switch_triggers import log_offset
 from multicast_harness._internal.diagnostics.diagnosis.incidents.triggers import find_triggers
 
-from tests.past_incidents import NODES, carrier, isolation, link_outage, write_site
+from support.sites.past_incidents import NODES, carrier, isolation, link_outage, write_site
 
 pytestmark = pytest.mark.slow
 SCHEDULER = "pacemaker-schedulerd[7]: warning: Cluster node app2 will be fenced:"

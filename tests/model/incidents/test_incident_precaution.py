@@ -3,7 +3,7 @@
 import multicast_harness as mcast
 import pytest
 
-from tests.past_incidents import isolation, write_site
+from support.sites.past_incidents import isolation, write_site
 
 pytestmark = pytest.mark.slow
 

@@ -10,7 +10,7 @@ from multicast_harness._internal.workflows.case.incident import experiment, repl
 from multicast_harness._internal.workflows.case.regression import NoScenarioError
 from multicast_harness._internal.workflows.case.run import CaseInterrupt
 
-from tests.past_incidents import (
+from support.sites.past_incidents import (
     NODES,
     START,
     carrier,

@@ -6,7 +6,7 @@ import multicast_harness as mcast
 import pytest
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import Level
 
-from tests.past_incidents import (
+from support.sites.past_incidents import (
     NODES,
     START,
     carrier,

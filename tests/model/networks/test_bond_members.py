@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.plan.types.model import ActionKind
-from predicted import plan_of
+
+from support.scenarios.predicted import plan_of
 
 SCENARIO = """
     scenario: two VLANs on one bond

@@ -7,7 +7,8 @@ from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.plan.types.model import ActionKind
 from multicast_harness._internal.plan.types.resets import with_resets
-from predicted import plan_of
+
+from support.scenarios.predicted import plan_of
 
 SCENARIO = """
 scenario: configure

@@ -10,7 +10,7 @@ from multicast_harness._internal.plan.live_steps import LiveScenario
 from multicast_harness._internal.plan.neighbours import resolves_neighbours
 from multicast_harness._internal.scenario.loader import load
 
-from tests.model.predicted import plan_of, records_of
+from support.scenarios.predicted import plan_of, records_of
 
 SCENARIO = """\
 scenario: Unicast between two switches

@@ -4,9 +4,9 @@ import pytest
 from multicast_harness import run_scenario
 from multicast_harness._internal.analysis.explanation import explain
 from multicast_harness._internal.cli import execute
-from predicted import history_of, plan_of
 
-from tests.own_bridge_querier import MEASURED, OWN_ADDRESS, write_scenario
+from support.scenarios.own_bridge_querier import MEASURED, OWN_ADDRESS, write_scenario
+from support.scenarios.predicted import history_of, plan_of
 
 
 @pytest.mark.parametrize("case", MEASURED)

@@ -6,8 +6,8 @@ from multicast_harness._internal.engine.runner import plan_file
 from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.errors import ScenarioError
 
-from tests.model import partition_cases
-from tests.model.predicted import plan_of
+from support.scenarios import partition_cases
+from support.scenarios.predicted import plan_of
 
 CLUSTER = """\
 scenario: Three nodes with two kronosnet links

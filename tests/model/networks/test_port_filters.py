@@ -6,8 +6,8 @@ from multicast_harness._internal.analysis.verdicts.judge import judge
 from multicast_harness._internal.engine.runner import plan_file
 from multicast_harness._internal.errors import ScenarioError
 
-from tests.model.filter_cases import CASES, scenario_text
-from tests.model.predicted import history_of, plan_of, records_of
+from support.scenarios.filter_cases import CASES, scenario_text
+from support.scenarios.predicted import history_of, plan_of, records_of
 
 
 def lost_pairs(plan, cast):

@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.plan.types.model import ActionKind, Cast
-from predicted import history_of, plan_of
+
+from support.scenarios.predicted import history_of, plan_of
 
 SCENARIO = """
     scenario: power

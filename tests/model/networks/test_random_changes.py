@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 from multicast_harness._internal.engine.runner.predict import predict
 
-from tests.random_changes import generate, mismatches, plan_from
+from support.scenarios.random_changes import generate, mismatches, plan_from
 
 
 @pytest.mark.slow

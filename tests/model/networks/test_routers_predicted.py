@@ -2,7 +2,8 @@
 
 import pytest
 from multicast_harness._internal.analysis.explanation import explain
-from predicted import history_of, plan_of
+
+from support.scenarios.predicted import history_of, plan_of
 
 IN_A_ROW = """\
     scenario: three networks in a row

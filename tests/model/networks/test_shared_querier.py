@@ -13,7 +13,8 @@ from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import Arrived, Igmp, TableUpdate
 from multicast_harness._internal.engine.model.report_refresh import RefreshCache
 from multicast_harness._internal.net.protocols.causes import CauseKind
-from predicted import plan_of, records_of
+
+from support.scenarios.predicted import plan_of, records_of
 
 HYPERVISORS = (1, 2, 3)
 SHARED = "vlan_snooping: off"

@@ -5,11 +5,12 @@ from dataclasses import replace
 from ipaddress import ip_address
 
 import pytest
-from hand_made import Recorded, run, to, wanted
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.net.protocols.probes.program import Transmit
 from multicast_harness._internal.plan.topology.next_hops import Routes
-from predicted import plan_of
+
+from support.scenarios.predicted import plan_of
+from tests.model.hand_made import Recorded, run, to, wanted
 
 TWO_LINKS = """
     scenario: two links

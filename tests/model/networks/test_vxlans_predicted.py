@@ -3,7 +3,8 @@
 import pytest
 from multicast_harness._internal.analysis.explanation import explain
 from multicast_harness._internal.engine.model.limits import refusals
-from predicted import history_of, plan_of
+
+from support.scenarios.predicted import history_of, plan_of
 
 SCENARIO = """\
     scenario: guests on three hypervisors, the third behind a router

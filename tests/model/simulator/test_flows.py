@@ -10,8 +10,9 @@ from multicast_harness._internal.analysis.observations.model import Arrived, Sen
 from multicast_harness._internal.engine.model.cables import LinkEnd
 from multicast_harness._internal.engine.model.flows import Flows
 from multicast_harness._internal.engine.model.paths import packet_sizes
-from predicted import history_of, plan_of, records_of
-from shipped import by_plan, records
+
+from support.scenarios.predicted import history_of, plan_of, records_of
+from tests.model.shipped import by_plan, records
 
 MOST_DATAGRAMS = 6000
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 from multicast_harness._internal.analysis.observations.model import Igmp, Sent, TableUpdate
 from multicast_harness._internal.engine.model.limits import refusals
-from predicted import history_of, plan_of, records_of
+
+from support.scenarios.predicted import history_of, plan_of, records_of
 
 NETWORK = """
     scenario: "by hand"

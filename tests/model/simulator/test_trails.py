@@ -11,8 +11,9 @@ from multicast_harness._internal.analysis.observations.model import TableUpdate
 from multicast_harness._internal.engine.model.event_queue import EventQueue
 from multicast_harness._internal.engine.model.report_refresh import RefreshCache
 from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
-from predicted import plan_of, records_of
-from shipped import by_file, records
+
+from support.scenarios.predicted import plan_of, records_of
+from tests.model.shipped import by_file, records
 
 BUSY = """\
     scenario: everything that can happen on the way of a report

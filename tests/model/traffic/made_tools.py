@@ -14,9 +14,9 @@ from multicast_harness._internal.analysis.observations.model import (
     ToolStatistics,
 )
 from multicast_harness._internal.plan.workloads.omping import PlanOmping
-from predicted import records_of
 
-from tests.probe_tools import probe_tool
+from support.scenarios.predicted import records_of
+from support.scenarios.probe_tools import probe_tool
 
 _DEFAULTS = {"number": 2, "hosts": ("a1", "b1", "c1"), "group": None, "stop_s": 20.0}
 

@@ -6,8 +6,6 @@ import textwrap
 from dataclasses import replace
 
 import pytest
-from hand_made import NETWORK
-from heartbeats import HeartbeatUse, PeerSilent, PlanHeartbeats, register
 from multicast_harness._internal.analysis.observations.record import FILE_NAME, Recorder, read
 from multicast_harness._internal.analysis.verdicts.judge import judge
 from multicast_harness._internal.analysis.verdicts.model import Status
@@ -18,7 +16,10 @@ from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.serialize.text import as_json, describe
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.scenario.loader import load
-from predicted import records_of
+
+from support.scenarios.predicted import records_of
+from tests.model.hand_made import NETWORK
+from tests.model.traffic.heartbeats import HeartbeatUse, PeerSilent, PlanHeartbeats, register
 
 PULLED = """
     timeline:

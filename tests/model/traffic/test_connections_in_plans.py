@@ -3,7 +3,8 @@
 import pytest
 from multicast_harness._internal.engine.model.limits import refusals
 from multicast_harness._internal.errors import ScenarioError
-from predicted import plan_of
+
+from support.scenarios.predicted import plan_of
 
 SCENARIO = """
     scenario: connections

@@ -6,14 +6,14 @@ import os
 import subprocess
 import sys
 from ipaddress import ip_address
-from pathlib import Path
 
 import pytest
-from hand_made import network
-from made_tools import Predicted, everybody, tool
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
 from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
+
+from tests.model.hand_made import network
+from tests.model.traffic.made_tools import Predicted, everybody, tool
 
 PAIRS = [(a, b) for a in ("a1", "b1", "c1") for b in ("a1", "b1", "c1") if a != b]
 
@@ -222,9 +222,8 @@ def test_server_behind_firewall_does_not_reply(tmp_path):
 PROGRAM = """
 import json, sys
 from pathlib import Path
-sys.path.insert(0, {tests!r})
-from hand_made import network
-from made_tools import Predicted, tool
+from tests.model.hand_made import network
+from tests.model.traffic.made_tools import Predicted, tool
 more = '''
     timeline:
       - {{at: 0s, impair: {{between: [c1, sw2], loss: 20%, delay: 2ms, jitter: 1ms}}}}'''
@@ -236,7 +235,7 @@ print("\\n".join(map(repr, run.records)))
 
 @pytest.mark.slow
 def test_the_same_seed_gives_the_same_records_in_every_process(tmp_path):
-    program = PROGRAM.format(tests=str(Path(__file__).parent), folder=str(tmp_path))
+    program = PROGRAM.format(folder=str(tmp_path))
     found = {
         subprocess.run(
             [sys.executable, "-c", program],

@@ -8,7 +8,7 @@ from multicast_harness._internal.plan.build import build, build_all
 from multicast_harness._internal.scenario.loader import load
 from multicast_harness._internal.workflows.fix.candidates import candidate_changes
 
-from tests.model.filter_cases import VRRP_SCENARIO
+from support.scenarios.filter_cases import VRRP_SCENARIO
 
 
 @pytest.fixture

@@ -9,19 +9,21 @@ from benchmarks.runner.index import FOLDER, GROUPS, INDEX, README, load_index, r
 
 SMALL_INDEX = """
 benchmark = [
-    {command = "speed/broken.py 3", subject = "", duration_s = 1},
-    {command = "speed/timing.py 0", subject = "", duration_s = 1},
-    {command = "accuracy/score.py 0", subject = "", duration_s = 1, threshold = "90%", needs = ["sh"]},
-    {command = "accuracy/corpus.py 1", subject = "", duration_s = 1, outside_data = "a corpus"},
-    {command = "agreement/program.py 1", subject = "", duration_s = 1, needs = ["sh", "no-such-program"]},
-    {command = "agreement/package.py 1", subject = "", duration_s = 1, needs = ["python:no_such_package"]},
+    {command = "speed.broken 3", subject = "", duration_s = 1},
+    {command = "speed.timing 0", subject = "", duration_s = 1},
+    {command = "accuracy.score 0", subject = "", duration_s = 1, threshold = "90%", needs = ["sh"]},
+    {command = "accuracy.corpus 1", subject = "", duration_s = 1, outside_data = "a corpus"},
+    {command = "agreement.program 1", subject = "", duration_s = 1, needs = ["sh", "no-such-program"]},
+    {command = "agreement.package 1", subject = "", duration_s = 1, needs = ["python:no_such_package"]},
 ]
 """
 
 
 def test_index_lists_every_script():
     listed = {FOLDER / benchmark.script for benchmark in load_index()}
-    helpers = {FOLDER / name for name in tomllib.loads(INDEX.read_text("utf-8"))["helpers"]}
+    helpers = {
+        FOLDER / f"{name.replace('.', '/')}.py" for name in tomllib.loads(INDEX.read_text("utf-8"))["helpers"]
+    }
     scripts = {*FOLDER.glob("*.py"), *FOLDER.glob("*/*.py")} - set(FOLDER.glob("runner/*.py"))
 
     assert listed | helpers == scripts

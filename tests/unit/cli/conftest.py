@@ -1,6 +1,5 @@
 from __future__ import annotations
 
-import sys
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
@@ -9,9 +8,7 @@ import pytest
 from multicast_harness._internal import cli
 from multicast_harness._internal.errors import ExitCode
 
-sys.path.insert(0, str(Path(__file__).parents[2] / "plugin"))
-
-import fake_lab
+from support.fakes import fake_lab
 
 fake_lab.register()
 

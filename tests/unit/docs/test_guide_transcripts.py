@@ -1,9 +1,12 @@
-"""Run the commands of the manual that need no lab. tests/lab/test_tutorial.py follows the other pages."""
+"""Run the commands of the manual that need no lab.
+
+tests/lab/bundled/test_tutorial.py follows the other pages.
+"""
 
 import pytest
 from multicast_harness import load
 
-from tests.transcripts import follow, matches, save_files
+from support.processes.transcripts import follow, matches, save_files
 
 pytestmark = pytest.mark.usefixtures("warm_python")
 

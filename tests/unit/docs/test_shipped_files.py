@@ -7,7 +7,7 @@ from multicast_harness._internal.engine.netns.network.limits import refusals
 from multicast_harness._internal.scenario.loader import files, load
 from multicast_harness._internal.scenario.model import VariantRole
 
-from tests.bundled import PLANS
+from support.scenarios.bundled import PLANS
 
 ROOT = Path(__file__).parents[3]
 SCHEMA = "# yaml-language-server: $schema="

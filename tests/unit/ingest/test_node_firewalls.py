@@ -15,11 +15,8 @@ from multicast_harness._internal.scenario.sections.network import Firewall
 from multicast_harness._internal.site.linux_commands import check_command
 from multicast_harness._internal.workflows.emit.hosts import _of_firewall
 
-NODES = "".join(
-    f" node {{\n  name: n{n}\n  nodeid: {n}\n  ring0_addr: 10.1.0.{n}\n  ring1_addr: 10.2.0.{n}\n }}\n"
-    for n in (1, 2)
-)
-CLUSTER = f"totem {{\n version: 2\n cluster_name: c\n}}\nnodelist {{\n{NODES}}}\n"
+from tests.unit.ingest.cluster_files import CLUSTER
+
 PROFILE = "[connection]\nid=eno1\ntype=ethernet\n{}[ipv4]\nmethod=manual\naddress1=10.1.0.1/24\n"
 PROFILE_PATH = "n1/etc/NetworkManager/system-connections/eno1.nmconnection"
 ENABLED = "[OPTIONS]\nenable: 1\n"

@@ -18,7 +18,7 @@ from multicast_harness._internal.workflows.replica.kernel_state.documents import
     share_unknown_keys,
 )
 
-NFT, SAVE, NODE = "nft list ruleset", "iptables-nft-save -c", "commands/node.json"
+from support.sites.recorded_documents import NFT, NODE, SAVE, corosync, nft
 
 
 def members(outputs):
@@ -40,19 +40,9 @@ def suspects(own, *peers):
     return document_suspects(restore(own), others, members(own))
 
 
-def nft(*rules, policy="accept", table="inet t", chain="c"):
-    lines = [f"type filter hook input priority filter; policy {policy};", *rules]
-    return f"table {table} {{\n\tchain {chain} {{\n" + "".join(f"\t\t{line}\n" for line in lines) + "\t}\n}\n"
-
-
 def saved(*rules, policy="ACCEPT"):
     lines = ["*filter", f":INPUT {policy} [0:0]", ":OTHER - [0:0]", *(f"-A INPUT {rule}" for rule in rules)]
     return "\n".join([*lines, "COMMIT", ""])
-
-
-def corosync(totem="", address="10.0.0.", rest="", nodes=(1, 2, 3)):
-    listed = "".join(f"node {{\nname: n{n}\nnodeid: {n}\nring0_addr: {address}{n}\n}}\n" for n in nodes)
-    return f"totem {{\nversion: 2\n{totem}}}\nnodelist {{\n{listed}}}\n{rest}"
 
 
 def identity(fingerprint):

@@ -7,7 +7,7 @@ from multicast_harness._internal.ingest.configs.read import read
 from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.secrets import FILE_FORMATS
 
-from tests.unit.ingest.test_node_firewalls import CLUSTER
+from tests.unit.ingest.cluster_files import CLUSTER
 
 INTERFACES = "auto e0\niface e0 inet static\n address 10.1.0.1/24\n"
 KEYFILE = "[connection]\nid=e0\ntype=ethernet\n[ipv4]\nmethod=manual\n"

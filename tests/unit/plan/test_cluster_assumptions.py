@@ -1,7 +1,6 @@
 """The planner reports each cluster setting that it ignores, with its line in the scenario file."""
 
 import json
-import textwrap
 
 import pytest
 from multicast_harness._internal.engine.runner import plan_file
@@ -9,6 +8,8 @@ from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.errors import ExitCode, ScenarioError
 from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.site.corosync_keys import KEYS, Key, Use
+
+from tests.unit.plan.embedded_config import embedded
 
 HEAD = """\
 scenario: A cluster of three
@@ -32,10 +33,6 @@ def corosync_conf(totem="", quorum="", node="", transport="udpu", rest=""):
         f"totem {{\nversion: 2\ncluster_name: c\n{transport and f'transport: {transport}'}\n{totem}\n}}\n"
         f"nodelist {{\n{nodes}}}\nquorum {{\nprovider: corosync_votequorum\n{quorum}\n}}\n{rest}\n"
     )
-
-
-def embedded(config, indent=4):
-    return textwrap.indent(f"config: |\n{textwrap.indent(config, '  ')}", " " * indent)
 
 
 @pytest.fixture

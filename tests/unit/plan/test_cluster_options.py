@@ -6,7 +6,7 @@ from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.site.cluster import LinkMode
 
-from tests.unit.plan.test_cluster_assumptions import embedded
+from tests.unit.plan.embedded_config import embedded
 
 HEAD = """\
 scenario: Two links and an arbiter

@@ -4,7 +4,7 @@ import pytest
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.plan.serialize.text import describe
 
-from tests.model.predicted import plan_of
+from support.scenarios.predicted import plan_of
 
 HEAD = """\
 scenario: Multihomed nodes

@@ -20,7 +20,7 @@ from scapy.layers.inet import IP
 from scapy.layers.l2 import Ether
 from scapy.utils import checksum
 
-from tests.simulated_system import missing_names
+from support.fakes.simulated_system import missing_names
 
 ROOT = Path(__file__).parents[3]
 NAMES = {"darwin": "macOS", "win32": "Windows"}
@@ -164,7 +164,7 @@ def python(platform, folder, code, *arguments):
     prelude = (
         "import atexit, gc; gc.set_threshold(100_000); atexit.register(gc.freeze)\n"  # for speed, like mcast
         f"import sys; sys.path.append({str(ROOT)!r})\n"
-        f"from tests.simulated_system import simulate; simulate({platform!r})\n"
+        f"from support.fakes.simulated_system import simulate; simulate({platform!r})\n"
     )
     inherited = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST_")}
     return subprocess.run(

@@ -6,7 +6,7 @@ import pytest
 from multicast_harness._internal.site.host_files import effective_entries
 from multicast_harness._internal.workflows.rehearsal.host_links import host_table
 
-from tests.rehearsed_hosts import linux_bridge, parse_host, stanza
+from support.sites.rehearsed_hosts import linux_bridge, parse_host, stanza
 
 PROFILE = "[connection]\nid={0}\ntype={1}\ninterface-name={0}\n"
 NETPLAN = "network:\n  version: 2\n  ethernets:\n    eno1:\n      addresses: [192.0.2.21/32]\n      routes:\n"

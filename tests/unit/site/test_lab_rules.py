@@ -5,7 +5,7 @@ from multicast_harness._internal.ingest.node_firewalls.loading import lab_rules
 from multicast_harness._internal.site.firewall import ListedRule, Table
 from multicast_harness._internal.site.lab_rules import rewrite_for_lab
 
-from tests.logging_rules import IPTABLES, NFT
+from support.sites.logging_rules import IPTABLES, NFT
 
 
 @pytest.mark.parametrize(("rule", "expected"), NFT.items())

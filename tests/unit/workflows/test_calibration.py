@@ -15,7 +15,7 @@ from multicast_harness._internal.workflows.calibration.inference import Finding,
 from multicast_harness._internal.workflows.calibration.procedure import Procedure
 from multicast_harness._internal.workflows.calibration.profile_file import Measurement, format_profile
 
-from tests.emulated_bench import (
+from support.fakes.emulated_bench import (
     Conditions,
     EmulatedSwitch,
     calibrate,

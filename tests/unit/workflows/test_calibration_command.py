@@ -14,7 +14,7 @@ from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.scenario import profiles
 from multicast_harness._internal.workflows.calibration.procedure import Procedure
 
-from tests.emulated_bench import Conditions, EmulatedSwitch, calibrate
+from support.fakes.emulated_bench import Conditions, EmulatedSwitch, calibrate
 
 ARGUMENTS = ["calibrate", "test1", "test2", "test3", "--model", "EX 4200", "--firmware", "15.10"]
 

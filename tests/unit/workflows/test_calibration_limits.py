@@ -11,7 +11,7 @@ from multicast_harness._internal.net.wire.membership import Leave, Query, Report
 from multicast_harness._internal.scenario import profiles
 from multicast_harness._internal.workflows.calibration.inference import infer
 
-from tests.emulated_bench import (
+from support.fakes.emulated_bench import (
     Conditions,
     EmulatedSwitch,
     batched,

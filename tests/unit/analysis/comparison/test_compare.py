@@ -3,7 +3,6 @@
 from dataclasses import replace
 
 import pytest
-from factory import GROUP, before, node, nothing, plan, run, started, stream, switch, traffic, two_switches
 from multicast_harness._internal.analysis.comparison.compare import compare
 from multicast_harness._internal.analysis.comparison.model import Agreement, DifferenceKind
 from multicast_harness._internal.analysis.observations.causes import parse_cause
@@ -31,6 +30,20 @@ from multicast_harness._internal.plan.types.model import (
     PlanLink,
 )
 from multicast_harness._internal.plan.types.model import Subject as Asked
+
+from support.fakes.factory import (
+    GROUP,
+    before,
+    node,
+    nothing,
+    plan,
+    run,
+    started,
+    stream,
+    switch,
+    traffic,
+    two_switches,
+)
 
 PLAN = plan(3, speed=1.0, duration_s=300.0)
 """Nobody asks, so hosts repeat a join within a second: chance explains little."""

@@ -7,7 +7,6 @@ sw2:p2 and a trunk from p9 to p9.
 from dataclasses import replace
 from ipaddress import IPv4Address
 
-from factory import GROUP, plan, run, traffic
 from multicast_harness._internal.analysis.explanation import HopKind, explain
 from multicast_harness._internal.analysis.observations.causes import parse_cause
 from multicast_harness._internal.analysis.observations.history import History
@@ -23,6 +22,8 @@ from multicast_harness._internal.plan.types.model import (
     ImpairedEnd,
     PeerKind,
 )
+
+from support.fakes.factory import GROUP, plan, run, traffic
 
 SPEED_ONE = plan(speed=1.0, duration_s=400.0)
 WITH_ROUTER = plan(speed=1.0, duration_s=400.0, router=True)

@@ -4,7 +4,6 @@ from dataclasses import replace
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from factory import GROUP, plan, run, stream, traffic, two_switches
 from multicast_harness._internal.analysis.explanation import HopKind, explain
 from multicast_harness._internal.analysis.explanation.path import exits
 from multicast_harness._internal.analysis.observations.history import History
@@ -18,7 +17,9 @@ from multicast_harness._internal.plan.types.model import (
     ImpairedEnd,
     PlanLink,
 )
-from story import (
+
+from support.fakes.factory import GROUP, plan, run, stream, traffic, two_switches
+from tests.unit.analysis.explanation.story import (
     SPEED_ONE,
     acted,
     aged,

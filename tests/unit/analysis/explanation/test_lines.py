@@ -3,12 +3,13 @@
 import pickle
 from dataclasses import replace
 
-from factory import GROUP, node, switch, two_switches
 from multicast_harness._internal.analysis.explanation import Explanation, Hop, HopKind, lines
 from multicast_harness._internal.analysis.explanation.text import hop_lines
 from multicast_harness._internal.plan.types.model import PeerKind, PlanLink
 from multicast_harness._internal.reporting.text import explanation_data
-from story import SPEED_ONE, aged, explained, member, mode
+
+from support.fakes.factory import GROUP, node, switch, two_switches
+from tests.unit.analysis.explanation.story import SPEED_ONE, aged, explained, member, mode
 
 NO_QUERIER = [mode(), *(member(f"p{n}") for n in (1, 2, 3, 4)), *(aged(f"p{n}", 260.5) for n in (1, 2, 3, 4))]
 

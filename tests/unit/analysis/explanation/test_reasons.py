@@ -4,7 +4,6 @@ from dataclasses import replace
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from factory import GROUP, stream
 from multicast_harness._internal.analysis.observations.model import Igmp, Membership, TableUpdate
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.host_config import HostConfig, IgnoredQuery
@@ -15,7 +14,9 @@ from multicast_harness._internal.plan.types.by_protocol import ByProtocol
 from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
 from multicast_harness._internal.plan.types.model import ActionKind, FirewallCommand, Forgery, PeerKind
 from multicast_harness._internal.scenario.profiles import DataPlane
-from story import (
+
+from support.fakes.factory import GROUP, stream
+from tests.unit.analysis.explanation.story import (
     ASKS,
     NOBODY,
     R1,

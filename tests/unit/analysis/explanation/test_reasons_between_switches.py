@@ -2,9 +2,10 @@
 
 from dataclasses import replace
 
-from factory import two_switches
 from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
-from story import (
+
+from support.fakes.factory import two_switches
+from tests.unit.analysis.explanation.story import (
     AGED_ROUTER,
     ASKS,
     NOBODY,

@@ -6,7 +6,8 @@ from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.host_config import HostConfig
 from multicast_harness._internal.net.protocols.snooping_config import RelayTo
 from multicast_harness._internal.plan.types.by_protocol import ByProtocol
-from story import (
+
+from tests.unit.analysis.explanation.story import (
     ASKS,
     WITH_ROUTER,
     aged,

@@ -3,7 +3,6 @@
 from dataclasses import replace
 
 import pytest
-from factory import GROUP, plan, run, stream, traffic
 from multicast_harness._internal.analysis.observations.causes import parse_cause
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import (
@@ -17,6 +16,8 @@ from multicast_harness._internal.analysis.observations.model import (
     TableUpdate,
 )
 from multicast_harness._internal.plan.types.model import Action, ActionKind
+
+from support.fakes.factory import GROUP, plan, run, stream, traffic
 
 PLAN = plan(speed=1.0)
 

@@ -4,7 +4,6 @@ from dataclasses import replace
 from itertools import pairwise
 
 import pytest
-from factory import stream
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from multicast_harness._internal.analysis.observations.schedule import due, first_due, near
@@ -15,6 +14,8 @@ from multicast_harness._internal.analysis.observations.spans import (
     size,
     subtract,
 )
+
+from support.fakes.factory import stream
 
 ranges = st.lists(st.tuples(st.integers(0, 30), st.integers(0, 30)), max_size=6)
 

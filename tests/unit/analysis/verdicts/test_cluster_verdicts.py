@@ -1,7 +1,6 @@
 """Ring membership is evaluated on every node of a cluster."""
 
 import pytest
-from factory import run
 from multicast_harness._internal.analysis.observations.model import (
     ClusterFormed,
     HostDisturbance,
@@ -11,6 +10,8 @@ from multicast_harness._internal.analysis.observations.model import (
 from multicast_harness._internal.analysis.verdicts.judge import Status, judge
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.scenario.loader import load
+
+from support.fakes.factory import run
 
 SCENARIO = """\
 scenario: A cluster of three nodes

@@ -1,11 +1,12 @@
 """The conclusion of a failed verdict holds for all the pairs that it describes."""
 
 import pytest
-from factory import before, everything, nothing, plan, run, subject, traffic, where
 from multicast_harness._internal.analysis.observations.model import HostDisturbance
 from multicast_harness._internal.analysis.verdicts import phrases
 from multicast_harness._internal.analysis.verdicts.judge import Status, judge
 from multicast_harness._internal.plan.types.model import ExpectDelivery
+
+from support.fakes.factory import before, everything, nothing, plan, run, subject, traffic, where
 
 PLAN = plan(3)
 RING = 'Multicast traffic of stream "ring"'

@@ -3,7 +3,6 @@
 from dataclasses import replace
 
 import pytest
-from factory import before, everything, nothing, plan, run, since, stream, subject, traffic, where
 from multicast_harness._internal.analysis.observations.model import Membership, Sent, StepExecuted
 from multicast_harness._internal.analysis.verdicts.judge import (
     OffendingDatagram,
@@ -19,6 +18,19 @@ from multicast_harness._internal.plan.types.model import (
     Cast,
     ExpectDelivery,
     ExpectMatrix,
+)
+
+from support.fakes.factory import (
+    before,
+    everything,
+    nothing,
+    plan,
+    run,
+    since,
+    stream,
+    subject,
+    traffic,
+    where,
 )
 
 PLAN = plan(speed=1.0)

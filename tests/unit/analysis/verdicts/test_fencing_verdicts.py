@@ -5,7 +5,6 @@ Pacemaker manual.
 """
 
 import pytest
-from factory import run
 from multicast_harness._internal.analysis.observations.model import (
     ClusterFormed,
     ClusterQuorum,
@@ -20,6 +19,8 @@ from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.reporting.text import as_json, render
 from multicast_harness._internal.scenario.loader import load
+
+from support.fakes.factory import run
 
 PASSED, FAILED, INCONCLUSIVE = Status.PASSED, Status.FAILED, Status.INCONCLUSIVE
 END_S = 200.0

@@ -5,19 +5,6 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
-from factory import (
-    GROUP,
-    before,
-    everything,
-    nothing,
-    plan,
-    run,
-    since,
-    stream,
-    subject,
-    traffic,
-    where,
-)
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from multicast_harness._internal.analysis.observations.causes import parse_cause
@@ -43,6 +30,20 @@ from multicast_harness._internal.plan.types.model import (
     ExpectStop,
     ExpectTables,
     ImpairedEnd,
+)
+
+from support.fakes.factory import (
+    GROUP,
+    before,
+    everything,
+    nothing,
+    plan,
+    run,
+    since,
+    stream,
+    subject,
+    traffic,
+    where,
 )
 
 PLAN = plan(speed=1.0)

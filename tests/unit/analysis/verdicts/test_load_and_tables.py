@@ -4,13 +4,14 @@ from dataclasses import replace
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from factory import GROUP, everything, nothing, plan, run, stream, subject, traffic, where
 from multicast_harness._internal.analysis.observations.causes import parse_cause
 from multicast_harness._internal.analysis.observations.model import Mode, TableUpdate
 from multicast_harness._internal.analysis.verdicts.judge import Status, judge
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.plan.types.by_protocol import NEITHER, ByProtocol
 from multicast_harness._internal.plan.types.model import Audience, ExpectLoad, ExpectTables
+
+from support.fakes.factory import GROUP, everything, nothing, plan, run, stream, subject, traffic, where
 
 PLAN = plan(
     4, streams=(stream(4, receivers=("n1", "n2"), watchers=("n3", "n4", "r1")),), speed=1.0, router=True

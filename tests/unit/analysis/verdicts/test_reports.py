@@ -6,8 +6,6 @@ import math
 from dataclasses import replace
 
 import pytest
-from factory import plan as plan_of
-from factory import where
 from multicast_harness._internal.analysis.comparison.model import DifferenceKind
 from multicast_harness._internal.analysis.comparison.reports import report_differences
 from multicast_harness._internal.analysis.observations.history import History
@@ -27,7 +25,9 @@ from multicast_harness._internal.plan.types.model import UNBOUNDED, Cast, Expect
 from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
 from multicast_harness._internal.plan.workloads.omping import PlanOmping
 
-from tests.probe_tools import probe_tool
+from support.fakes.factory import plan as plan_of
+from support.fakes.factory import where
+from support.scenarios.probe_tools import probe_tool
 
 TOOL = 2
 HOSTS = ("n1", "n2", "n3")

@@ -3,10 +3,11 @@
 from dataclasses import replace
 
 import pytest
-from factory import before, everything, nothing, plan, run, stream, subject, traffic, where
 from multicast_harness._internal.analysis.observations.model import Membership
 from multicast_harness._internal.analysis.verdicts.judge import Status, judge
 from multicast_harness._internal.plan.types.model import UNBOUNDED, Audience, ExpectSilence
+
+from support.fakes.factory import before, everything, nothing, plan, run, stream, subject, traffic, where
 
 PLAN = plan(speed=1.0)
 

@@ -8,7 +8,7 @@ import pytest
 from multicast_harness._internal import cli
 from multicast_harness._internal.errors import ExitCode
 
-from tests.sosreports import RULES, write_sosreport
+from support.sites.sosreports import RULES, write_sosreport
 
 
 @pytest.fixture

@@ -9,7 +9,7 @@ from multicast_harness import diagnose_case
 from multicast_harness._internal import cli
 from multicast_harness._internal.errors import ExitCode
 
-from tests.sosreports import STATUS, write_sosreport
+from support.sites.sosreports import STATUS, write_sosreport
 
 RULES = """root@rx:~# iptables -S
 -P INPUT DROP

@@ -6,11 +6,12 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-import fake_lab
 import pytest
 from multicast_harness._internal.engine.batch import processes
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.errors import ExitCode
+
+from support.fakes import fake_lab
 
 Mcast = Callable[..., Any]
 Scenario = Callable[..., Path]

@@ -14,6 +14,8 @@ from pathlib import Path
 import pytest
 from multicast_harness._internal.errors import ExitCode
 
+from support import REPOSITORY
+
 FAKE = ("run", "--backend", "fake", "--folder", "runs")
 
 
@@ -133,7 +135,7 @@ def test_a_folder_that_is_merged_twice_counts_once(shards, mcast):
 def test_killed_shard_retains_completed_results(mcast, scenario):
     scenario("a", "fine", "slow", speed=1)
     code = (
-        f"import sys; sys.path.insert(0, {str(Path(__file__).parents[3] / 'plugin')!r}); import fake_lab; "
+        f"import sys; sys.path.insert(0, {str(REPOSITORY)!r}); from support.fakes import fake_lab; "
         "from multicast_harness import cli; fake_lab.register(); cli.main()"
     )
     record = Path("runs/shard-1-of-1/shard.jsonl")

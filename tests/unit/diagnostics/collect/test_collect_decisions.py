@@ -2,42 +2,18 @@
 
 import shlex
 from concurrent.futures import ThreadPoolExecutor
-from datetime import UTC, datetime
 
 import pytest
 from multicast_harness._internal.diagnostics.collect.firewall import collect_firewall
 from multicast_harness._internal.diagnostics.collect.logs import LogLimits, collect_logs
-from multicast_harness._internal.diagnostics.collect.node import Node
 from multicast_harness._internal.diagnostics.collect.probes import ProbeOptions, collect_probes
 from multicast_harness._internal.diagnostics.collect.rendezvous import Rendezvous
 from multicast_harness._internal.diagnostics.collect.state import collect_network
 
-NOW = datetime(2027, 1, 1, 12, tzinfo=UTC)
-DEBIAN = {
-    "iptables-nft-save": "/sbin/xtables-nft-multi",
-    "iptables-legacy-save": "/sbin/xtables-legacy-multi",
-}
+from tests.unit.diagnostics.collect.fake_node import make_node
+
 RULES = "*filter\n:INPUT DROP [0:0]\nCOMMIT\n"
 TABLES = {"/proc/net/ip_tables_names": "filter\n"}
-
-
-def make_node(*, modules="", programs=DEBIAN, files=None, **properties):
-    description = {"root": True, "epoch_s": NOW.timestamp(), "utc_offset_s": 0, "python": [3, 9, 2]}
-    defaults = {
-        "clock_offset_s": 0.0,
-        "denied": frozenset(),
-        "daemons": frozenset(),
-        "built_in_modules": "",
-        "adapters": (),
-        "has_persistent_journal": False,
-        "has_volatile_journal": False,
-    }
-    loaded = "".join(f"{name} 4096 0 - Live\n" for name in modules.split())
-    return Node(
-        description={**description, "programs": programs},
-        files={"/proc/modules": loaded, **(files or {})},
-        **defaults | properties,
-    )
 
 
 class Agent:

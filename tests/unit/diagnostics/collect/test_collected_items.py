@@ -21,7 +21,7 @@ from multicast_harness._internal.workflows.replica.kernel_state.hosts import Sna
 from multicast_harness._internal.workflows.replica.kernel_state.listings import Recording
 
 from tests.recordings import extract
-from tests.unit.diagnostics.collect.test_collect_decisions import make_node
+from tests.unit.diagnostics.collect.fake_node import make_node
 
 NOW = datetime(2026, 12, 30, 13, tzinfo=UTC)
 IPTABLES = "*filter\n:INPUT ACCEPT [0:0]\nCOMMIT\n"

@@ -6,7 +6,7 @@ from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.ingest.outputs.cluster.logs.host_messages import PROGRAMS
 from multicast_harness._internal.secrets import redact_journal
 
-from tests.unit.diagnostics.collect.test_collect_journal import LOG, collect
+from tests.unit.diagnostics.collect.journal_collection import LOG, collect
 
 HEADER = "2025-03-11T02:13:51+00:00 n1 "
 PLANTED = """\

@@ -1,12 +1,13 @@
 """The last lines of a probe's output, and the counting behind them."""
 
 import pytest
-from figures import pair
 from hypothesis import given
 from hypothesis import strategies as st
 from multicast_harness._internal.diagnostics.diagnosis import conclusion
 from multicast_harness._internal.diagnostics.diagnosis.facts import NothingHeard, PeerSilent
 from multicast_harness._internal.diagnostics.diagnosis.tally import MAX_RUNS, SequenceTracker
+
+from tests.unit.diagnostics.diagnosis.figures import pair
 
 ALL, NONE = range(1, 601), range(0)
 

@@ -4,7 +4,6 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from figures import answers, mesh, pair
 from hypothesis import given
 from hypothesis import strategies as st
 from multicast_harness._internal.diagnostics.diagnosis import diagnose, verdict
@@ -32,6 +31,8 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.probe_fi
     is_link_local_alias,
 )
 from multicast_harness._internal.net.protocols.probes.program import Cast
+
+from tests.unit.diagnostics.diagnosis.figures import answers, mesh, pair
 
 ALL, NONE = range(1, 601), range(0)
 FORGOTTEN = range(1, 263)

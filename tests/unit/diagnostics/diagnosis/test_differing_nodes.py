@@ -8,7 +8,8 @@ from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultS
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.switch_findings import (
     find_snooping_enabled,
 )
-from test_observed_symptom import statistics, status
+
+from tests.unit.diagnostics.diagnosis.link_status import statistics, status
 
 NODES = (1, 2, 3)
 FIB = "meta nfproto ipv6 fib saddr . mark . iif oif missing drop"

@@ -53,7 +53,7 @@ def test_switch_commands_are_on_the_first_screen_and_saving_comes_last():
 
 
 def test_tentative_commit_is_followed_by_its_confirmation(tmp_path):
-    site = shutil.copytree("benchmarks/layouts/pve5-multicast", tmp_path / "site")
+    site = shutil.copytree("support/layouts/pve5-multicast", tmp_path / "site")
     switch = site / "ex2200.conf"
     switch.write_text(re.sub(r"(?m)^set protocols igmp .*\n", "", switch.read_text()))
 

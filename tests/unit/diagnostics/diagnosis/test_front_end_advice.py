@@ -3,7 +3,8 @@
 import pytest
 from multicast_harness._internal.diagnostics.diagnosis import diagnose
 from multicast_harness._internal.ingest.outputs.read import read
-from test_traffic_in_use import LOST, PORT, cluster, on_n1, ufw, zone
+
+from support.sites.firewalled_cluster import LOST, PORT, cluster, on_n1, ufw, zone
 
 IGMP = "host-firewall-igmp"
 FIREWALLD = """table inet firewalld {

@@ -5,7 +5,6 @@ bridge above the bond of eth0 and eth1, and link 1 uses eth2. The interface eth3
 """
 
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 from multicast_harness._internal.diagnostics.diagnosis import facts as f
@@ -16,45 +15,23 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import
 from multicast_harness._internal.diagnostics.diagnosis.review.summary import review
 from multicast_harness._internal.ingest.outputs.read import read
 
-READINGS = [
-    read(path.read_text(encoding="utf-8"), path.name)
-    for path in sorted((Path(__file__).parent / "captured").glob("n?.txt"))
-]
-HEALTHY = tuple(fact for reading in READINGS for fact in reading.facts)
+from tests.unit.diagnostics.diagnosis.captured_hosts import (
+    AT,
+    DETOUR,
+    HEALTHY,
+    STRICT,
+    add,
+    change,
+    cut,
+    paste,
+    route,
+)
+
 NO_CARRIER = ("NO-CARRIER", "BROADCAST", "MULTICAST", "UP")
-AT = f.Place(source="added", line=1)
-
-
-def change(kind, select, **values):
-    """Change the facts of n2 that have the type and the attributes of ``select``."""
-
-    def apply(facts):
-        chosen = [
-            fact
-            for fact in facts
-            if isinstance(fact, kind)
-            and all(getattr(fact, key) == value for key, value in ({"where": "n2"} | select).items())
-        ]
-        assert chosen
-        return [replace(fact, **values) if fact in chosen else fact for fact in facts]
-
-    return apply
 
 
 def link(name, **values):
     return change(h.Interface, {"name": name}, **values)
-
-
-def add(*added):
-    return lambda facts: [*facts, *(replace(fact, where="n2", at=AT) for fact in added)]
-
-
-def paste(text):
-    return lambda facts: [*facts, *read(f"root@n2:~# {text}\n").facts]
-
-
-def route(**values):
-    return add(h.RouteTable(routes=(h.Route(**values),)))
 
 
 def setting(key, value):
@@ -64,19 +41,6 @@ def setting(key, value):
         return change(h.CorosyncSettings, {}, settings=settings)(facts)
 
     return apply
-
-
-def cut(number):
-    """Disconnect n2 from the other nodes on one link."""
-
-    def update(fact):
-        if isinstance(fact, f.ClusterLink) and fact.link == number:
-            return replace(fact, lost=("1", "3") if fact.where == "n2" else ("2",))
-        if isinstance(fact, h.KnetLink) and fact.link == number and (fact.where == "n2" or fact.peer == "2"):
-            return replace(fact, connected=False)
-        return fact
-
-    return lambda facts: list(map(update, facts))
 
 
 def stop(facts):
@@ -103,8 +67,6 @@ OTHER_VLAN = (
     link("vmbr0.20", vlan=21),
     change(h.BridgeVlans, {"interface": "vmbr0"}, vlans=((1, 1), (21, 21))),
 )
-DETOUR = route(destination="10.78.0.0/25", interfaces=("vmbr0.20",))
-STRICT = add(f.KernelSetting(name="rp_filter", value=1, interface="all"))
 WRONG_MAC = {"mac": "02:00:00:00:00:99"}
 FAULTS = {
     "down": ("interface-down", "eth2", "ip link set eth2 up", cut("1"), link("eth2", flags=())),

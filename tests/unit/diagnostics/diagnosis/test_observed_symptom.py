@@ -8,6 +8,8 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directi
 from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.workflows.health.observation import observe
 
+from tests.unit.diagnostics.diagnosis.link_status import statistics, status
+
 NOW_S = datetime(2025, 3, 3, 12, tzinfo=UTC).timestamp()
 MONTHS = 8_000_000
 CONFIG = (
@@ -17,19 +19,6 @@ CONFIG = (
 )
 RETRANSMIT = "[TOTEM ] Retransmit List: 2f 34"
 TOKEN_LOST = "[TOTEM ] A processor failed, forming new configuration."
-
-
-def statistics(peer, sent, answered, received, times_up=1, connected=0):
-    values = {"connected": connected, "enabled": 1, "up_count": times_up, "tx_ping_packets": sent}
-    values |= {"rx_pong_packets": answered, "rx_ping_packets": received}
-    return "".join(f"stats.knet.node{peer}.link0.{name} (u32) = {value}\n" for name, value in values.items())
-
-
-def status(members):
-    return (
-        "Quorum information\n------------------\nDate:             Mon Mar  3 12:00:00 2025\n"
-        f"Nodes:            {members}\nQuorate:          {'Yes' if members > 1 else 'No'}\n"
-    )
 
 
 def log(host, *entries):

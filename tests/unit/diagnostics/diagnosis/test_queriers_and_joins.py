@@ -5,7 +5,6 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from figures import pair
 from multicast_harness._internal.diagnostics.diagnosis import diagnose
 from multicast_harness._internal.diagnostics.diagnosis.causes import KNOWN_CAUSES, Cause
 from multicast_harness._internal.diagnostics.diagnosis.facts import (
@@ -20,6 +19,8 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     TunnelGroup,
 )
 from multicast_harness._internal.ingest.outputs.read import read
+
+from tests.unit.diagnostics.diagnosis.figures import pair
 
 ROUTER = QuerierSeen(family=Family.IGMP, address="10.9.0.9", version=3, vlan="20", interval_s=125.0)
 SWITCH = Snooping(where="sw1", family=Family.IGMP, on=True, vlan="20")

@@ -3,13 +3,14 @@
 from dataclasses import replace
 
 import pytest
-from figures import mesh
 from multicast_harness._internal.diagnostics.diagnosis import diagnose
 from multicast_harness._internal.diagnostics.diagnosis import facts as f
 from multicast_harness._internal.diagnostics.diagnosis.fact_types import hosts as h
 from multicast_harness._internal.ingest.outputs.read import read
-from test_host_paths import DETOUR, HEALTHY, STRICT, add, change, cut, paste
-from test_traffic_in_use import LOST, NODES, PORT, cluster, on_n1
+
+from support.sites.firewalled_cluster import LOST, NODES, PORT, cluster, on_n1
+from tests.unit.diagnostics.diagnosis.captured_hosts import DETOUR, HEALTHY, STRICT, add, change, cut, paste
+from tests.unit.diagnostics.diagnosis.figures import mesh
 
 OVERFLOW = "receive-buffer-overflow"
 LOG = "Mar  3 10:00:{:02} {} corosync[7]:   [KNET  ] {}\n"

@@ -5,13 +5,14 @@ from dataclasses import fields, replace
 from pathlib import Path
 
 import pytest
-from figures import pair
 from multicast_harness._internal.diagnostics.diagnosis import conclusion, diagnose
 from multicast_harness._internal.diagnostics.diagnosis import facts as f
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.review.health import shows_health
 from multicast_harness._internal.diagnostics.diagnosis.review.summary import review
 from multicast_harness._internal.ingest.outputs.read import read
+
+from tests.unit.diagnostics.diagnosis.figures import pair
 
 EXPORTED = [getattr(f, name) for name in f.__all__]
 TYPES = [kind for kind in EXPORTED if issubclass(kind, f.Fact) and kind is not f.Fact]

@@ -19,38 +19,12 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.firewall_
 from multicast_harness._internal.diagnostics.diagnosis.traffic import Basis
 from multicast_harness._internal.ingest.outputs.read import read
 
-PORT, QDEVICE = "host-firewall-cluster-port", "host-firewall-qdevice"
-NODES = ("n1", "n2", "n3")
+from support.sites.firewalled_cluster import LOST, NODES, PORT, QDEVICE, cluster, on_n1, probable, ufw, zone
+
 STATEFUL = "-P INPUT DROP\n-A INPUT -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT\n"
 QUORUM = (
     "quorum {\n provider: corosync_votequorum\n device {\n model: net\n net {\n host: 10.0.0.9\n}\n}\n}\n"
 )
-LOST = ClusterLink(where="n1", link="0", lost=("2", "3"))
-
-
-def cluster(transport="knet", more="", mtu=1500):
-    """Return the facts of three nodes, which have two links if the transport is knet."""
-    links = range(2 if transport == "knet" else 1)
-    text = f"totem {{\n version: 2\n cluster_name: c\n transport: {transport}\n}}\nnodelist {{\n"
-    facts = []
-    for number, name in enumerate(NODES, 1):
-        rings = "".join(f" ring{link}_addr: 10.0.{link}.{number}\n" for link in links)
-        text += f" node {{\n name: {name}\n nodeid: {number}\n{rings} }}\n"
-        addresses = "".join(
-            f"{link + 2}: eth{link}: <BROADCAST,MULTICAST,UP,LOWER_UP> mtu {mtu} qdisc mq state UP\n"
-            f"    inet 10.0.{link}.{number}/24 scope global eth{link}\n"
-            for link in links
-        )
-        facts += read(addresses, f"{name}-ip", host=name, command="ip address").facts
-    return [*facts, *read(text + "}\n" + more, "corosync.conf").facts]
-
-
-def on_n1(text):
-    return read(text, "firewall", host="n1").facts
-
-
-def probable(*facts):
-    return [cause.key for cause in diagnose(facts) if cause.certainty == "probable"]
 
 
 def test_the_traffic_comes_from_the_configuration():
@@ -84,14 +58,6 @@ def test_a_missing_querier_matters_only_for_multicast(transport, expected):
 
 def nft(rule):
     return f"table inet f {{\n chain in {{\n type filter hook input priority 0;\n {rule}\n }}\n}}\n"
-
-
-def zone(settings):
-    return f"public (active)\n  target: default\n  interfaces: eth0\n  {settings}\n"
-
-
-def ufw(row):
-    return f"Status: active\n\nTo    Action    From\n--    ------    ----\n{row}\n"
 
 
 IN_SET = "-P INPUT DROP\n-A INPUT -m set --match-set peers src -j ACCEPT\ncreate peers hash:net family inet\n"

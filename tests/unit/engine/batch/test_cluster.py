@@ -22,7 +22,7 @@ from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.workflows.what_if.answer import answers
 
-from tests.dask_cluster import dask_cluster
+from support.processes.dask_cluster import dask_cluster
 
 pytestmark = pytest.mark.xdist_group("a Dask cluster")
 

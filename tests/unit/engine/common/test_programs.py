@@ -14,7 +14,7 @@ from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
 from multicast_harness._internal.plan.workloads.omping import PlanOmping
 from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 
-from tests.probe_tools import GROUP, probe_tool
+from support.scenarios.probe_tools import GROUP, probe_tool
 
 SCENARIO = """\
 scenario: tools

@@ -26,7 +26,7 @@ from multicast_harness._internal.net.protocols.probes.program import (
 )
 from multicast_harness._internal.plan.types.model import PeerKind, PlanHost
 
-from tests.probe_tools import probe_tool
+from support.scenarios.probe_tools import probe_tool
 
 N1, N2 = IPv4Address("10.0.0.1"), IPv4Address("10.0.0.2")
 GROUP = IPv4Address("232.43.211.234")

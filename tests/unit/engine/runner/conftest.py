@@ -1,6 +1,5 @@
 from __future__ import annotations
 
-import sys
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
@@ -11,11 +10,7 @@ from multicast_harness._internal.net.protocols.snooping_config import SnoopingCo
 from multicast_harness._internal.plan.types.by_protocol import ByProtocol
 from multicast_harness._internal.plan.types.model import ExpectDelivery, Origin, Plan
 
-sys.path.insert(0, str(Path(__file__).parents[3] / "plugin"))
-sys.path.append(str(Path(__file__).parents[2] / "analysis" / "verdicts"))
-
-import factory
-import fake_lab
+from support.fakes import factory, fake_lab
 
 fake_lab.register()
 

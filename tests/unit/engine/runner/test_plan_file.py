@@ -13,7 +13,7 @@ from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
 from multicast_harness._internal.plan.workloads.omping import PlanOmping
 from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 
-from tests.probe_tools import probe_tool
+from support.scenarios.probe_tools import probe_tool
 
 TOOLS = (
     probe_tool(

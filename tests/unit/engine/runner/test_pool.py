@@ -386,7 +386,7 @@ def test_lab_left_running_is_evaluated_and_stops_on_request(
 _PARENT = """
 import sys, time, pathlib
 sys.path[:0] = {paths!r}
-import fake_lab
+from support.fakes import fake_lab
 from multicast_harness._internal.engine.runner import plan_file
 from multicast_harness._internal.engine.runner.pool import Pool
 from multicast_harness._internal.engine.runner.session import RunRequest

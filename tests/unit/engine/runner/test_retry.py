@@ -7,7 +7,6 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 
 import pytest
-from fake_lab import HostlessBackend, InVirtualTime
 from multicast_harness._internal.analysis.verdicts.judge import Status
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.engine.runner import backends, retry
@@ -22,6 +21,8 @@ from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.loader import load
+
+from support.fakes.fake_lab import HostlessBackend, InVirtualTime
 
 MakePlan = Callable[..., Plan]
 

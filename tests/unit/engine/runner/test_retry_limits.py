@@ -10,7 +10,6 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from fake_lab import FakeBackend
 from multicast_harness import run_scenario
 from multicast_harness._internal.analysis.observations.model import (
     HostDisturbance,
@@ -29,6 +28,8 @@ from multicast_harness._internal.engine.runner.pool import Pool
 from multicast_harness._internal.engine.runner.session import RunRequest
 from multicast_harness._internal.errors import ExitCode, LabError
 from multicast_harness._internal.plan.build import build_all
+
+from support.fakes.fake_lab import FakeBackend
 
 SCENARIO = """\
 scenario: A program on one node

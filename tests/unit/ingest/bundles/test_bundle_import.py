@@ -4,7 +4,6 @@ import json
 
 import pytest
 import yaml
-from bundle_samples import COROSYNC, INTERFACES, IPTABLES, SWITCH, collected, link, tar, write
 from multicast_harness import check_change, import_configurations, predict
 from multicast_harness._internal.api.importing import imported_text
 from multicast_harness._internal.cli.configs.fix_inputs import _is_scenario
@@ -13,6 +12,17 @@ from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.ingest.bundles import InputFileError
 from multicast_harness._internal.ingest.configs.linux.running_state import Listings, build_device
 from multicast_harness._internal.ingest.outputs.read import read
+
+from tests.unit.ingest.bundles.bundle_samples import (
+    COROSYNC,
+    INTERFACES,
+    IPTABLES,
+    SWITCH,
+    collected,
+    link,
+    tar,
+    write,
+)
 
 TRUNKS = SWITCH.replace("switchport access vlan 40", "switchport mode trunk")
 UCI = "config device\n\toption name 'br-lan'\n\toption type 'bridge'\n"

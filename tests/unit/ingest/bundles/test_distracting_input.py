@@ -3,8 +3,9 @@
 import json
 
 import pytest
-from bundle_samples import COROSYNC, link, tar, write, zipped
 from multicast_harness import diagnose_case
+
+from tests.unit.ingest.bundles.bundle_samples import COROSYNC, link, tar, write, zipped
 
 KEEPALIVED = (
     "vrrp_instance WEB {\n  state BACKUP\n  interface eth0\n  virtual_router_id 61\n"

@@ -9,7 +9,6 @@ from ipaddress import ip_address
 from pathlib import Path
 
 import pytest
-from bundle_samples import COROSYNC, SWITCH, collected, link, tar, write
 from multicast_harness import check_change, import_configurations, predict
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.review.hosts import host_gaps
@@ -25,6 +24,8 @@ from multicast_harness._internal.ingest.configs.read import read as read_configu
 from multicast_harness._internal.ingest.draft.hosts.path import HostPath
 from multicast_harness._internal.ingest.draft.hosts.uplinks import uplink_at
 from multicast_harness._internal.ingest.outputs.read import read
+
+from tests.unit.ingest.bundles.bundle_samples import COROSYNC, SWITCH, collected, link, tar, write
 
 STACKS = {
     # The interfaces below 10.0.0.1, and the tag with which a packet left the physical link.

@@ -6,8 +6,17 @@ import sys
 import tarfile
 
 import pytest
-from bundle_samples import COROSYNC, INTERFACES, SWITCH, collected, tar, write, zipped
 from multicast_harness._internal.ingest.bundles import InputFileError, MemberKind, limits, open_inputs
+
+from tests.unit.ingest.bundles.bundle_samples import (
+    COROSYNC,
+    INTERFACES,
+    SWITCH,
+    collected,
+    tar,
+    write,
+    zipped,
+)
 
 SITE = {"a/sw1.cfg": SWITCH, "corosync.conf": COROSYNC}
 PADDED_RULES = (

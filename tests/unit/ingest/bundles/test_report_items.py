@@ -1,11 +1,12 @@
 """Every item of a pvereport or a sosreport is read, known to be irrelevant, or listed as an assumption."""
 
 import pytest
-from bundle_samples import COROSYNC, INTERFACES, SWITCH, collected, tar, write
 from multicast_harness._internal.api.diagnosing import diagnose_case
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.ingest.bundles import limits, open_inputs
+
+from tests.unit.ingest.bundles.bundle_samples import COROSYNC, INTERFACES, SWITCH, collected, tar, write
 
 STATUS = (
     "Quorum information\n------------------\nNodes:            2\nQuorate:          Yes\n\n"

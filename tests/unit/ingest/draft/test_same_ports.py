@@ -16,15 +16,15 @@ from multicast_harness._internal.workflows.valid_draft import draft_site
 
 ROOT = Path(__file__).parents[4]
 SITES = (
-    "benchmarks/layouts/centos-multicast",
-    "benchmarks/layouts/lacp-mikrotik",
-    "benchmarks/layouts/netplan-aruba",
-    "benchmarks/layouts/ovs-procurve",
-    "benchmarks/layouts/pve3-cman",
-    "benchmarks/layouts/pve5-multicast",
-    "benchmarks/layouts/qdevice-netgear",
-    "benchmarks/layouts/rhel-juniper",
-    "benchmarks/layouts/two-links-catalyst",
+    "support/layouts/centos-multicast",
+    "support/layouts/lacp-mikrotik",
+    "support/layouts/netplan-aruba",
+    "support/layouts/ovs-procurve",
+    "support/layouts/pve3-cman",
+    "support/layouts/pve5-multicast",
+    "support/layouts/qdevice-netgear",
+    "support/layouts/rhel-juniper",
+    "support/layouts/two-links-catalyst",
     "examples/rollout/running",
     "tests/golden/drafts/bridges-on-bonds",
 )

@@ -17,7 +17,8 @@ from multicast_harness._internal.net.protocols.snooping_config import (
 )
 from multicast_harness._internal.net.wire import membership
 from multicast_harness._internal.net.wire.membership import GroupRecord, RecordReport, RecordType
-from switch_bench import PORTS, SWITCH, Bench, querier
+
+from tests.unit.net.protocols.switch_bench import PORTS, SWITCH, Bench, querier
 
 GROUPS = tuple(IPv4Address(f"239.192.1.{number}") for number in range(1, 4))
 SOURCES = (IPv4Address("10.0.0.1"), IPv4Address("10.0.0.2"))

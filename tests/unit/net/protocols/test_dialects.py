@@ -22,8 +22,9 @@ from multicast_harness._internal.net.protocols.querier_config import QuerierConf
 from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness._internal.net.wire import membership, pim
 from multicast_harness._internal.net.wire.membership import Query, RecordType, Report
-from switch_bench import HOST_MAC, PORTS, Bench, said, sent
-from switch_stories import configs, stories
+
+from tests.unit.net.protocols.switch_bench import HOST_MAC, PORTS, Bench, said, sent
+from tests.unit.net.protocols.switch_stories import configs, stories
 
 LINK_LOCAL = IPv6Address("fe80::200")
 GLOBAL = IPv6Address("2001:db8::200")

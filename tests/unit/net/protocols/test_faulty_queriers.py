@@ -9,7 +9,8 @@ from multicast_harness._internal.net.protocols.host_config import IgnoredQuery
 from multicast_harness._internal.net.protocols.querier import Querier
 from multicast_harness._internal.net.protocols.snooping_config import HeaderCheck
 from multicast_harness._internal.net.wire import igmp, membership, mld
-from switch_bench import HOST_MAC, SWITCH, Bench, changes, querier, said
+
+from tests.unit.net.protocols.switch_bench import HOST_MAC, SWITCH, Bench, changes, querier, said
 
 LOWER, HIGHER = IPv4Address("10.77.0.1"), IPv4Address("10.77.0.250")
 ELSEWHERE = IPv4Address("10.66.0.1")

@@ -6,7 +6,6 @@ import random
 from ipaddress import IPv4Address, ip_address
 
 import pytest
-from host_bench import GROUP, OTHER, OTHER_GROUP, OTHER_MAC, OWN, OWN_MAC, HostBench, record
 from multicast_harness._internal.net.protocols.effects import (
     ANY_SOURCE,
     FilterMode,
@@ -23,6 +22,17 @@ from multicast_harness._internal.net.wire.membership import (
     RecordReport,
     RecordType,
     Report,
+)
+
+from tests.unit.net.protocols.host_bench import (
+    GROUP,
+    OTHER,
+    OTHER_GROUP,
+    OTHER_MAC,
+    OWN,
+    OWN_MAC,
+    HostBench,
+    record,
 )
 
 A, B, C = (IPv4Address(f"10.0.0.{number}") for number in (1, 2, 3))

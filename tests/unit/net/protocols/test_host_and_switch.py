@@ -13,7 +13,8 @@ from multicast_harness._internal.net.protocols.host import MembershipHost
 from multicast_harness._internal.net.protocols.host_config import HostConfig, IgnoredQuery
 from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
 from multicast_harness._internal.net.protocols.snooping_config import RelayTo, SnoopingConfig
-from switch_bench import querier
+
+from tests.unit.net.protocols.switch_bench import querier
 
 GROUPS = tuple(IPv4Address(f"239.192.1.{number}") for number in range(1, 4))
 PORTS = ("p1", "p2", "p3")

@@ -5,10 +5,19 @@ from __future__ import annotations
 from random import Random
 
 import pytest
-from host_bench import GROUP, OTHER, OTHER_GROUP, OTHER_MAC, ROUTER, ROUTER_MAC, HostBench
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, FilterMode, Send, SourceFilter
 from multicast_harness._internal.net.wire.membership import Message, Query, Report
+
+from tests.unit.net.protocols.host_bench import (
+    GROUP,
+    OTHER,
+    OTHER_GROUP,
+    OTHER_MAC,
+    ROUTER,
+    ROUTER_MAC,
+    HostBench,
+)
 
 ONE_SOURCE = SourceFilter(mode=FilterMode.INCLUDE, sources=(OTHER,))
 CONFIGS = (

@@ -6,7 +6,6 @@ import random
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from host_bench import OWN_MAC, ROUTER_MAC
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.effects import FilterMode, MessageSeen, Send, SourceFilter
 from multicast_harness._internal.net.protocols.host import MembershipHost
@@ -20,6 +19,8 @@ from multicast_harness._internal.net.wire.membership import (
     RecordType,
     Report,
 )
+
+from tests.unit.net.protocols.host_bench import OWN_MAC, ROUTER_MAC
 
 GROUP = IPv6Address("ff15::1")
 OWN = IPv6Address("fe80::ff:fe00:1")

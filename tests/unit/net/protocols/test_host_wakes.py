@@ -5,11 +5,12 @@ from __future__ import annotations
 import math
 
 import pytest
-from host_bench import GROUP, OTHER_GROUP, HostBench
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from multicast_harness._internal.net.protocols.effects import FilterMode, SourceFilter
 from multicast_harness._internal.net.wire.membership import Query
+
+from tests.unit.net.protocols.host_bench import GROUP, OTHER_GROUP, HostBench
 
 groups = st.sampled_from([GROUP, OTHER_GROUP])
 events = st.one_of(

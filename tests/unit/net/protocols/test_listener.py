@@ -3,7 +3,6 @@
 from ipaddress import ip_address
 
 import pytest
-from listener_frames import ROUTER_MAC, datagram, leave, query, records, report
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.listening import formatting
 from multicast_harness._internal.net.protocols.listening.events import (
@@ -25,6 +24,8 @@ from multicast_harness._internal.net.protocols.listening.limits import (
 )
 from multicast_harness._internal.net.protocols.listening.listener import Listener
 from multicast_harness._internal.net.wire import pim
+
+from tests.unit.net.protocols.listener_frames import ROUTER_MAC, datagram, leave, query, records, report
 
 G = ip_address("239.192.1.1")
 IGMP = (Dialect.IGMP,)

@@ -6,12 +6,13 @@ from pathlib import Path
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from listener_frames import HOST_MAC, datagram, leave, query, records, report
 from multicast_harness._internal.net.protocols.listening import data, formatting
 from multicast_harness._internal.net.protocols.listening.frames import read
 from multicast_harness._internal.net.protocols.listening.listener import Listener
 from multicast_harness._internal.net.wire import pcap
 from multicast_harness._internal.net.wire.ethernet import tagged
+
+from tests.unit.net.protocols.listener_frames import HOST_MAC, datagram, leave, query, records, report
 
 GOOD = (
     query(),

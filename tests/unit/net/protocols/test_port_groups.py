@@ -11,7 +11,8 @@ from multicast_harness._internal.net.protocols.forwarding_rules import Forwardin
 from multicast_harness._internal.net.protocols.port_groups import RefusedGroups, StaticGroup
 from multicast_harness._internal.net.protocols.snooping_config import ForwardingSettings, SnoopingConfig
 from multicast_harness._internal.net.wire.membership import GroupRecord, RecordReport, RecordType
-from switch_bench import GROUP, OTHER_GROUP, Bench, changes, host, querier, sent_to
+
+from tests.unit.net.protocols.switch_bench import GROUP, OTHER_GROUP, Bench, changes, host, querier, sent_to
 
 STATIC = (StaticGroup(group=GROUP, port="p1"),)
 REFUSED = (RefusedGroups(first=GROUP, last=GROUP, port="p1"),)

@@ -7,7 +7,8 @@ from multicast_harness._internal.net.protocols.effects import Effect, MessageSee
 from multicast_harness._internal.net.protocols.querier import Querier
 from multicast_harness._internal.net.wire import igmp, membership
 from multicast_harness._internal.net.wire.membership import RecordType
-from switch_bench import GROUP, HOST_MAC, SWITCH, changes, querier, said, sent_to
+
+from tests.unit.net.protocols.switch_bench import GROUP, HOST_MAC, SWITCH, changes, querier, said, sent_to
 
 LOWER, HIGHER = IPv4Address("10.77.0.1"), IPv4Address("10.77.0.250")
 

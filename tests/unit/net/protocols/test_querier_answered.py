@@ -11,7 +11,8 @@ from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.effects import MessageSeen
 from multicast_harness._internal.net.protocols.querier import Querier
 from multicast_harness._internal.net.wire.membership import Leave, Query, RecordType, Report
-from switch_bench import GROUP, HOST_MAC, OTHER_GROUP, SWITCH, host, querier, record
+
+from tests.unit.net.protocols.switch_bench import GROUP, HOST_MAC, OTHER_GROUP, SWITCH, host, querier, record
 
 groups = st.sampled_from([GROUP, OTHER_GROUP])
 messages = st.one_of(

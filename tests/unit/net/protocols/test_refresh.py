@@ -8,8 +8,9 @@ from hypothesis import strategies as st
 from multicast_harness._internal.net.protocols.effects import MessageSeen, Send
 from multicast_harness._internal.net.protocols.port_groups import StaticGroup
 from multicast_harness._internal.net.wire.membership import GroupRecord, RecordReport, RecordType, Report
-from switch_bench import GROUP, HOST_MAC, Bench, host
-from switch_stories import GROUPS, configs, play, ports, stories
+
+from tests.unit.net.protocols.switch_bench import GROUP, HOST_MAC, Bench, host
+from tests.unit.net.protocols.switch_stories import GROUPS, configs, play, ports, stories
 
 joins = st.builds(Report, version=st.just(2), group=st.sampled_from(GROUPS)) | st.builds(
     lambda group: RecordReport(records=(GroupRecord(type=RecordType.IS_EX, group=group),)),

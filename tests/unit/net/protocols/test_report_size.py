@@ -6,12 +6,13 @@ from collections import defaultdict
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
-from host_bench import HostBench
 from hypothesis import given
 from hypothesis import strategies as st
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.report_size import reports
 from multicast_harness._internal.net.wire.membership import GroupRecord, RecordReport, RecordType
+
+from tests.unit.net.protocols.host_bench import HostBench
 
 ETHERNET = 14
 EXCLUDES = {RecordType.IS_EX, RecordType.TO_EX}

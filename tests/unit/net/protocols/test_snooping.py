@@ -8,7 +8,8 @@ from multicast_harness._internal.net.protocols.effects import MessageSeen, Send,
 from multicast_harness._internal.net.protocols.snooping_config import RelayTo
 from multicast_harness._internal.net.wire import igmp, ipv4, membership
 from multicast_harness._internal.net.wire.membership import RecordReport, RecordType
-from switch_bench import (
+
+from tests.unit.net.protocols.switch_bench import (
     GROUP,
     HOST_MAC,
     OTHER_GROUP,

@@ -8,7 +8,8 @@ from multicast_harness._internal.net.protocols.causes import Cause, CauseKind
 from multicast_harness._internal.net.protocols.effects import ForwardingMode, Table, Unregistered
 from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
 from multicast_harness._internal.net.protocols.snooping_config import FloodUntil, SnoopingConfig
-from switch_bench import (
+
+from tests.unit.net.protocols.switch_bench import (
     GROUP,
     PORTS,
     ROUTER,

@@ -14,8 +14,16 @@ from multicast_harness._internal.net.protocols.effects import ForwardingMode, Se
 from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
 from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness._internal.net.wire import igmp, membership
-from switch_bench import HOST_MAC, PORTS, SWITCH, Bench, changes
-from switch_stories import GROUPS, MEMBERSHIP_S, any_source_events, configs, play, stories
+
+from tests.unit.net.protocols.switch_bench import HOST_MAC, PORTS, SWITCH, Bench, changes
+from tests.unit.net.protocols.switch_stories import (
+    GROUPS,
+    MEMBERSHIP_S,
+    any_source_events,
+    configs,
+    play,
+    stories,
+)
 
 
 class DataPlane:

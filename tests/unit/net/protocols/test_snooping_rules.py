@@ -16,7 +16,8 @@ from multicast_harness._internal.net.protocols.snooping_config import (
 )
 from multicast_harness._internal.net.wire import ethernet, igmp, ipv4, membership
 from multicast_harness._internal.net.wire.membership import RecordType
-from switch_bench import (
+
+from tests.unit.net.protocols.switch_bench import (
     GROUP,
     HOST_MAC,
     OTHER_GROUP,

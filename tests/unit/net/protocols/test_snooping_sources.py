@@ -8,7 +8,18 @@ from multicast_harness._internal.net.protocols.causes import Cause, CauseKind
 from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter, Table
 from multicast_harness._internal.net.wire import membership
 from multicast_harness._internal.net.wire.membership import RecordType
-from switch_bench import GROUP, OTHER_GROUP, Bench, changes, host, querier, record, said, sent
+
+from tests.unit.net.protocols.switch_bench import (
+    GROUP,
+    OTHER_GROUP,
+    Bench,
+    changes,
+    host,
+    querier,
+    record,
+    said,
+    sent,
+)
 
 A, B = "10.0.0.1", "10.0.0.2"
 ADDRESS_A, ADDRESS_B = IPv4Address(A), IPv4Address(B)

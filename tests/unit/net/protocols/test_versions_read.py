@@ -8,7 +8,8 @@ import pytest
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.effects import MessageSeen
 from multicast_harness._internal.net.wire.membership import Leave, Query, RecordType, Report
-from switch_bench import GROUP, ROUTER, Bench, querier, sent_to
+
+from tests.unit.net.protocols.switch_bench import GROUP, ROUTER, Bench, querier, sent_to
 
 
 def test_newer_version_reports_are_flooded_and_not_learned():

@@ -9,7 +9,8 @@ from multicast_harness._internal.net.wire import ethernet, igmp, ipv6, mld, pim
 from multicast_harness._internal.net.wire.checksum import pseudo_header, with_checksum
 from multicast_harness._internal.net.wire.malformed import Malformed
 from multicast_harness._internal.net.wire.membership import ControlFrame, Query, Report
-from wire_messages import ADDRESSES_V4, ADDRESSES_V6, IGMP_MESSAGES, MLD_MESSAGES
+
+from tests.unit.net.wire.wire_messages import ADDRESSES_V4, ADDRESSES_V6, IGMP_MESSAGES, MLD_MESSAGES
 
 MAC = bytes.fromhex("52cccccccc03")
 PARSERS = (igmp.parse_igmp_frame, mld.parse_mld_frame, pim.parse_hello)

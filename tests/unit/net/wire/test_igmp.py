@@ -17,7 +17,8 @@ from multicast_harness._internal.net.wire.membership import (
     RecordType,
     Report,
 )
-from wire_messages import ADDRESSES_V4, IGMP_MESSAGES
+
+from tests.unit.net.wire.wire_messages import ADDRESSES_V4, IGMP_MESSAGES
 
 GROUP = IPv4Address("239.192.1.1")
 GROUP_V6 = IPv6Address("ff02::db8:1")

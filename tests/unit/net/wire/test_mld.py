@@ -16,7 +16,8 @@ from multicast_harness._internal.net.wire.membership import (
     RecordType,
     Report,
 )
-from wire_messages import ADDRESSES_V6, MLD_MESSAGES
+
+from tests.unit.net.wire.wire_messages import ADDRESSES_V6, MLD_MESSAGES
 
 GROUP = IPv6Address("ff15::db8:1")
 HOST = IPv6Address("fe80::3")

@@ -9,7 +9,8 @@ from hypothesis import strategies as st
 from multicast_harness._internal.net.wire import ethernet, ipv4, pim
 from multicast_harness._internal.net.wire.checksum import with_checksum
 from multicast_harness._internal.net.wire.malformed import Malformed
-from wire_messages import ADDRESSES_V4, ADDRESSES_V6
+
+from tests.unit.net.wire.wire_messages import ADDRESSES_V4, ADDRESSES_V6
 
 MAC = bytes.fromhex("52cccccccc0d")
 ROUTER = IPv4Address("10.77.255.1")

@@ -9,7 +9,7 @@ from multicast_harness._internal.reporting.diagram.layout import lay_out
 from multicast_harness._internal.reporting.diagram.sizes import LINE_HEIGHT, text_width
 from multicast_harness._internal.scenario.loader import load
 
-from tests.unit.reporting.diagram.test_drawing_pictures import NETWORKS, plan_of
+from tests.unit.reporting.diagram.sample_networks import NETWORKS, plan_of
 
 SCENARIOS = Path(__file__).parents[4] / "scenarios"
 LONG_NAMES = (

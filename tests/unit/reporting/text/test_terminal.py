@@ -4,7 +4,6 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from factory import GROUP, before, everything, nothing, plan, run, subject, traffic, where
 from multicast_harness._internal.analysis.observations.causes import parse_cause
 from multicast_harness._internal.analysis.observations.model import HostDisturbance, Igmp, Mode, TableUpdate
 from multicast_harness._internal.analysis.verdicts.judge import judge
@@ -12,6 +11,8 @@ from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.plan.types.by_protocol import ByProtocol
 from multicast_harness._internal.plan.types.model import ExpectDelivery, ExpectTables
 from multicast_harness._internal.reporting.text import as_json, render, summary_line
+
+from support.fakes.factory import GROUP, before, everything, nothing, plan, run, subject, traffic, where
 
 GOLDEN = Path(__file__).parent / "golden"
 REPLAY = "mcast run scenarios/querier/querier-lost.scenario.yaml::as-shipped --backend netns --seed 7"

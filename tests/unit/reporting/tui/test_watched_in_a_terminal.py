@@ -9,7 +9,7 @@ from multicast_harness._internal.cli import cli
 from multicast_harness._internal.engine.runner.session import RunRequest, run_plan
 from multicast_harness._internal.plan.build import build_all
 
-from tests.unit.reporting.tui.terminal import Terminal
+from support.processes.terminal import Terminal
 
 NOBODY_ASKS = """\
 scenario: "Nobody asks [red]\\e[31m"

@@ -10,7 +10,7 @@ from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 
 @pytest.fixture(autouse=True)
 def skip_loading(monkeypatch):
-    """Test the comparison alone. tests/lab/test_rule_loading.py tests the real nft and iptables."""
+    """Test the comparison alone. tests/lab/firewalls/test_rule_loading.py tests the real nft and iptables."""
     monkeypatch.setattr(changes, "load_in_namespace", lambda _: [])
 
 

@@ -10,7 +10,7 @@ from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import read_snapshots
 
-from benchmarks.speed.change_scale import LAYOUTS, Size, write_site
+from support.sites.large_sites import LAYOUTS, Size, write_site
 
 
 @pytest.mark.slow

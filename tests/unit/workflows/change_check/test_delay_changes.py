@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.unit.workflows.change_check.test_host_changes import HOST
-from tests.unit.workflows.change_check.test_reachability import RACK, port
+from tests.unit.workflows.change_check.host_files import HOST
+from tests.unit.workflows.change_check.rack_files import RACK, port
 
 FAST = RACK + port(1, "spanning-tree portfast")
 RAPID = "spanning-tree mode rapid-pvst\n"

@@ -7,7 +7,7 @@ import pytest
 from multicast_harness import check_change, rehearse
 from multicast_harness._internal.ingest.configs.read import read
 
-LAYOUTS = Path(__file__).parents[4] / "benchmarks/layouts"
+LAYOUTS = Path(__file__).parents[4] / "support/layouts"
 AUTHENTICATION = " dot1x pae authenticator\n"
 POLICY = "class-map match-all VOICE\n match dscp 46\npolicy-map EDGE\n class VOICE\n  {action}\n"
 

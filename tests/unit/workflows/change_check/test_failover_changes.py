@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.unit.workflows.change_check.test_reachability import RACK, port
+from tests.unit.workflows.change_check.rack_files import RACK, port
 
 BOND = """\
 auto bond0

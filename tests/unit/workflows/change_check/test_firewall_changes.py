@@ -11,7 +11,7 @@ from multicast_harness._internal.net.protocols.firewall.packet import Direction,
 from multicast_harness._internal.net.protocols.firewall.pasted import iptables_tables
 from multicast_harness._internal.net.protocols.firewall.rules import Ruleset
 
-from tests.unit.workflows.change_check.test_host_changes import HOST, blamed
+from tests.unit.workflows.change_check.host_files import HOST, blamed
 
 REPLIES = "-A INPUT -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT\n"
 JUMP = "-A INPUT -i eno1 -j services\n"

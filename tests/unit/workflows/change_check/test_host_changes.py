@@ -3,25 +3,8 @@
 import pytest
 from multicast_harness._internal.errors import ExitCode
 
-HOST = """\
-auto bond0
-iface bond0 inet manual
-  bond-slaves eno1 eno2
-  bond-mode 802.3ad
-  bond-miimon 100
-  mtu 9000
-auto vmbr0
-iface vmbr0 inet manual
-  bridge-ports bond0
-  bridge-fd 0
-  bridge-vlan-aware yes
-  bridge-vids 10 20 44
-  mtu 9000
-auto vmbr0.44
-iface vmbr0.44 inet static
-  address 10.44.0.11/24
-  gateway 10.44.0.1
-"""
+from tests.unit.workflows.change_check.host_files import HOST, blamed
+
 GUESTS = "auto vmbr1\niface vmbr1 inet manual\n  bridge-ports eno3\n  bridge-fd 0\n"
 STORAGE = "auto bond0.{0}\niface bond0.{0} inet static\n  address 10.{0}.0.11/24\n"
 SOURCE = "source /etc/network/interfaces.d/*\n"
@@ -55,10 +38,6 @@ FORWARDING = "  post-up echo 1 > /proc/sys/net/ipv4/ip_forward\n"
 
 def networkd(old, new):
     return {"a.network": old}, {"a.network": new}
-
-
-def blamed(report):
-    return {f"{culprit.file}:{culprit.line}" for culprit in report.responsible}
 
 
 @pytest.mark.slow

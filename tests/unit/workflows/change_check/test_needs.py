@@ -7,8 +7,9 @@ from multicast_harness import check_change
 from multicast_harness._internal.errors import ArgumentError, ExitCode
 from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 
-from benchmarks.accuracy.rollout_cases.development import PROCEDURES
-from benchmarks.accuracy.rollout_cases.model import Procedure, Version, sub
+from support.changes.procedures.development import PROCEDURES
+from support.changes.procedures.model import Procedure, Version
+from support.sites.editing import sub
 
 BY_NAME = {procedure.name: procedure for procedure in PROCEDURES}
 PVE1 = "pve1/etc/network/interfaces"

@@ -2,12 +2,10 @@
 
 import pytest
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.errors import ExitCode
 
-from tests.unit.workflows.change_check.test_host_changes import HOST, blamed
+from tests.unit.workflows.change_check.host_files import HOST
+from tests.unit.workflows.change_check.proxmox_files import CLUSTER, FAILED, PASSED, UNVERIFIED, places
 
-NODES = "".join(f" node {{\n  name: n{n}\n  nodeid: {n}\n  ring0_addr: 10.44.0.1{n}\n }}\n" for n in (1, 2))
-CLUSTER = f"totem {{\n version: 2\n cluster_name: c\n transport: udpu\n}}\nnodelist {{\n{NODES}}}\n"
 FIREWALL = """\
 [OPTIONS]
 enable: 1
@@ -23,11 +21,6 @@ IN ACCEPT -source +dc/admins -p tcp -dport 8006 -log nolog
 """
 ZONES = "vlan: lan\n\tbridge vmbr0\n\tmtu 1500\n"
 VNETS = "vnet: office\n\tzone lan\n\ttag 70\n"
-PASSED, FAILED, UNVERIFIED = ExitCode.PASSED, ExitCode.FAILED, ExitCode.UNVERIFIED
-
-
-def places(report):
-    return blamed(report) or {f"{item.file}:{item.line}" for item in report.unverified}
 
 
 @pytest.mark.slow

@@ -9,7 +9,7 @@ from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 
-LAYOUTS = Path(__file__).parents[4] / "benchmarks" / "layouts"
+LAYOUTS = Path(__file__).parents[4] / "support" / "layouts"
 PVE2 = "pve2/etc/network/interfaces"
 ADDRESS = "address 10.51.10.12/24\n"
 PORT = " description pve2 eno1\n"

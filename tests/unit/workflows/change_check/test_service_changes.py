@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.unit.workflows.change_check.test_proxmox_changes import CLUSTER, FAILED, PASSED, UNVERIFIED, places
+from tests.unit.workflows.change_check.proxmox_files import CLUSTER, FAILED, PASSED, UNVERIFIED, places
 
 PUBLIC = "n1/etc/firewalld/zones/public.xml"
 SERVICE = '<service name="high-availability"/>\n'

@@ -16,7 +16,7 @@ from multicast_harness._internal.workflows.emit.differences import cisco_blocks,
 from multicast_harness._internal.workflows.emit.effects import EffectTable
 from multicast_harness._internal.workflows.emit.model import Kind
 
-from tests.unit.workflows.emit.test_random_differences import NOTATIONS, pair
+from tests.unit.workflows.emit.switch_pairs import NOTATIONS, pair
 
 GOLDEN = Path(__file__).parents[3] / "golden" / "configurations"
 CISCO = ("cisco-ios", "cisco-nxos", "arista-eos")

@@ -1,7 +1,5 @@
 """The commands for random pairs of configurations lead from the old version to the new one, and back."""
 
-from functools import partial
-
 import pytest
 from multicast_harness._internal.ingest.configs.read import read
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
@@ -15,22 +13,8 @@ from multicast_harness._internal.workflows.emit.differences import (
     write_change,
 )
 
-from tests import random_switches
-
-NOTATIONS = {
-    "ios": ("cisco-ios", partial(random_switches.cisco, platform="cisco-ios")),
-    "nxos": ("cisco-nxos", partial(random_switches.cisco, platform="cisco-nxos")),
-    "eos": ("arista-eos", partial(random_switches.cisco, platform="arista-eos")),
-    "junos-set": ("junos-els", random_switches.junos_set),
-    "junos-braces": ("junos-els", random_switches.junos_braces),
-    "routeros": ("routeros", random_switches.routeros),
-}
-
-
-def pair(notation, seed):
-    platform, render = NOTATIONS[notation]
-    old, new = random_switches.random_pair(seed)
-    return read(render(old), "old/ash", platform), read(render(new), "new/ash", platform)
+from support.changes import random_switches
+from tests.unit.workflows.emit.switch_pairs import NOTATIONS, pair
 
 
 def assert_round_trip(notation, seed):

@@ -9,8 +9,8 @@ from multicast_harness._internal.workflows.change_check.needs_check import Cabli
 from multicast_harness._internal.workflows.needs.cablings import doubts
 from multicast_harness._internal.workflows.needs.cablings.search import Cablings
 
-from benchmarks.accuracy.missing_input import replace_descriptions
-from benchmarks.agreement.command_agreement_cases.files import LAYOUTS
+from support.sites.editing import replace_descriptions
+from support.sites.layouts import LAYOUTS
 
 NODES = (1, 2, 3)
 SINGLE_CARD = "auto eno1\niface eno1 inet static\n\taddress 10.1.20.1{n}/24\n"

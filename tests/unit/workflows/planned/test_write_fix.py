@@ -32,7 +32,7 @@ from multicast_harness._internal.workflows.procedures.recorded_state import with
 
 pytestmark = pytest.mark.slow
 
-LAYOUTS = Path(__file__).parents[4] / "benchmarks/layouts"
+LAYOUTS = Path(__file__).parents[4] / "support/layouts"
 PORT = "GigabitEthernet1/0/8"
 ACCESS = " description pve2 eno3\n switchport access vlan 50\n"
 NFT = """table inet filter {

@@ -5,7 +5,7 @@ from multicast_harness._internal.ingest.configs.read import read
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.workflows.procedures.ordering.switch_settings import settings_to_change
 
-from tests.unit.workflows.rehearsal.test_switch_instructions import PROCURVE, catalyst
+from tests.unit.workflows.rehearsal.switch_runbooks import PROCURVE, catalyst
 
 AOS_CX = "!Version ArubaOS-CX FL.10.10.1000\nhostname ash\nvlan 1,20\ninterface lag 3\n    no routing\n"
 IOS = catalyst(more="line vty 0 4\n login\nrouter ospf 1\n passive-interface default").removesuffix("end\n")

@@ -1,6 +1,5 @@
 """The commands that a runbook prints for the cluster software."""
 
-import subprocess
 from dataclasses import replace
 from pathlib import Path
 
@@ -16,14 +15,15 @@ from multicast_harness._internal.scenario.cluster_config.read import read
 from multicast_harness._internal.workflows.procedures.instructions.steps import step_instructions
 from multicast_harness._internal.workflows.procedures.ordering.steps import with_undo_versions
 
-from tests.unit.workflows.rehearsal.generated_sites import (
-    QUORUM_DEVICE,
-    Site,
-    Uplink,
-    parser_for,
-    perform_all,
+from support.sites.generated_sites import QUORUM_DEVICE, Site, Uplink, parser_for, perform_all
+from tests.unit.workflows.rehearsal.cluster_commands import (
+    accepted_votes,
+    commands,
+    last_instructions,
+    succeeds,
+    tools,
 )
-from tests.unit.workflows.rehearsal.test_cluster_procedures import (
+from tests.unit.workflows.rehearsal.cluster_sites import (
     BLOCK_COROSYNC,
     FOUR,
     PROXMOX,
@@ -36,20 +36,6 @@ from tests.unit.workflows.rehearsal.test_cluster_procedures import (
 
 pytestmark = pytest.mark.slow
 
-QUORUMTOOL = """\
-Quorum information
-------------------
-Nodes:            2
-Quorate:          {answer}
-
-Votequorum information
-----------------------
-Expected votes:   3
-Highest expected: 3
-Total votes:      {total}
-Quorum:           2
-Flags:            {flags}
-"""
 COMMENTED = """\
 # The cluster of the test site
 totem {
@@ -74,46 +60,6 @@ quorum {
   }
 }
 """
-
-
-def last_instructions(parser, *lines):
-    return step_instructions(perform_all(parser, *lines)[-1])
-
-
-def commands(blocks, prefix=""):
-    """Return the devices and the text of each line that has a prefix."""
-    found = []
-    for block in blocks:
-        found += ((" ".join(block.devices), line) for line in block.lines if line.startswith(prefix))
-    return found
-
-
-def succeeds(blocks, node, functions="", root=None):
-    """Run the blocks of a node with some shell functions, and with its files below a folder."""
-    for block in blocks:
-        script = "\n".join(block.lines)
-        if root is not None:
-            script = script.replace("/etc/", f"{root}/etc/").replace("/var/", f"{root}/var/")
-        if node in block.devices:
-            prelude = f"seq() {{ echo 1; }}; sleep() {{ :; }}\n{functions}\n"
-            if subprocess.run(["bash", "-c", prelude + script], check=False).returncode:
-                return False
-    return True
-
-
-def tools(total=3, flags="Quorate", answer="Yes"):
-    report = QUORUMTOOL.format(total=total, flags=flags, answer=answer)
-    return (
-        f"corosync-quorumtool() {{ echo '{report}'; }}; corosync-cfgtool() {{ :; }}; systemctl() {{ :; }}\n"
-        "corosync-cmapctl() { echo 'quorum.wait_for_all (u8) = 1'; }; pidof() { :; }; cmp() { :; }"
-    )
-
-
-def accepted_votes(instructions, node):
-    """Return the votes with which a node of three passes its last check. Two votes give quorum."""
-    block = [block for block in instructions.checks if node in block.devices][-1]
-    reports = {total: tools(total, answer="Yes" if total > 1 else "No") for total in (1, 2, 3)}
-    return [total for total, report in reports.items() if succeeds([block], node, report)]
 
 
 def test_checks_accept_a_better_state_than_predicted_and_require_the_observed_state(tmp_path):

@@ -14,7 +14,7 @@ from multicast_harness._internal.api import changes
 from multicast_harness._internal.api.changes import check_change
 from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 
-LAYOUTS = Path(__file__).parents[4] / "benchmarks/layouts"
+LAYOUTS = Path(__file__).parents[4] / "support/layouts"
 NAMES = sorted(path.name for path in LAYOUTS.iterdir() if path.is_dir())
 QUICK = {"lacp-mikrotik", "rhel-juniper"}
 SEEDS = range(int(os.environ.get("DEFAULT_SEEDS", "1")))

@@ -4,7 +4,7 @@ import pytest
 from multicast_harness._internal.workflows.procedures.instructions.model import CommandKind
 
 from tests.unit.workflows.rehearsal.host_steps import Node, failing, firewall_step, lines_of, run_isolated
-from tests.unit.workflows.rehearsal.test_edited_inputs import write_archives
+from tests.unit.workflows.rehearsal.node_archives import write_archives
 
 V4, V6, NFT = "n1/etc/iptables/rules.v4", "n1/etc/iptables/rules.v6", "n1/etc/nftables.conf"
 ZONE = "n1/etc/firewalld/zones/public.xml"

@@ -7,17 +7,12 @@ from multicast_harness._internal.workflows.procedures.instructions.model import 
 from multicast_harness._internal.workflows.procedures.instructions.steps import step_instructions
 from multicast_harness._internal.workflows.procedures.ordering.syntax import StepParser
 
-from benchmarks.agreement.runbook_cases import layouts
-from benchmarks.agreement.runbook_cases.edits import append, remove
-from benchmarks.agreement.runbook_cases.rollouts import ROLLOUTS
-from tests.unit.workflows.rehearsal.generated_sites import Site, parser_for, perform_all
-from tests.unit.workflows.rehearsal.test_cluster_instructions import (
-    accepted_votes,
-    commands,
-    succeeds,
-    tools,
-)
-from tests.unit.workflows.rehearsal.test_cluster_procedures import PROXMOX, safe_order, texts
+from support.changes.rollouts import layouts
+from support.changes.rollouts.edits import append, remove
+from support.changes.rollouts.rollouts import ROLLOUTS
+from support.sites.generated_sites import Site, parser_for, perform_all
+from tests.unit.workflows.rehearsal.cluster_commands import accepted_votes, commands, succeeds, tools
+from tests.unit.workflows.rehearsal.cluster_sites import PROXMOX, safe_order, texts
 
 pytestmark = pytest.mark.slow
 

@@ -10,7 +10,7 @@ from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 
-from tests.rehearsed_hosts import linux_bridge, stanza
+from support.sites.rehearsed_hosts import linux_bridge, stanza
 
 NUMBERS = (1, 2, 3)
 HOSTS = "127.0.0.1 localhost\n10.1.20.11 n1\n10.1.20.12 n2\n10.1.20.13 n3\n10.1.20.80 backup\n"

@@ -16,7 +16,7 @@ from multicast_harness._internal.workflows.replica.site_replica import plan_of
 
 pytestmark = pytest.mark.slow
 
-LAYOUTS = Path(__file__).parents[4] / "benchmarks/layouts"
+LAYOUTS = Path(__file__).parents[4] / "support/layouts"
 NARROW = "     10 permit ip 10.45.0.0 0.0.255.255 0.0.0.0 255.255.255.255\n"
 WIDE = "     20 permit ip 10.0.0.0 0.255.255.255 0.0.0.0 255.255.255.255\n"
 OTHER = "     30 permit ip 192.168.0.0 0.0.255.255 0.0.0.0 255.255.255.255\n"

@@ -10,7 +10,7 @@ from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 
 pytestmark = pytest.mark.slow
 
-LAYOUT = Path(__file__).parents[4] / "benchmarks/layouts/collected"
+LAYOUT = Path(__file__).parents[4] / "support/layouts/collected"
 
 
 def switch(shut_port):

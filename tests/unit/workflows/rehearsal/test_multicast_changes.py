@@ -5,7 +5,7 @@ import shutil
 import pytest
 from multicast_harness import check_change, rehearse
 
-from benchmarks.agreement.command_agreement_cases.files import LAYOUTS
+from support.sites.layouts import LAYOUTS
 
 pytestmark = pytest.mark.slow
 

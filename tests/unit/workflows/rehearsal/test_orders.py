@@ -19,7 +19,7 @@ from multicast_harness._internal.workflows.procedures.ordering.syntax import (
     split_step,
 )
 
-from benchmarks.accuracy.rollout_cases.development import PROCEDURES
+from support.changes.procedures.development import PROCEDURES
 
 EXAMPLE = Path(__file__).parents[4] / "examples/rollout"
 

@@ -6,7 +6,7 @@ import pytest
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.procedures.ordering.transients import list_phases
 
-from tests.unit.workflows.rehearsal.generated_sites import Site, Uplink, parser_for, perform_all
+from support.sites.generated_sites import Site, Uplink, parser_for, perform_all
 
 DUPLICATE_ADDRESS = "auto eno1.30\niface eno1.30 inet static\n address 10.0.0.1/24"
 SWITCH_ADDRESS = "interface Vlan20\n ip address 10.0.0.1 255.255.255.0"

@@ -10,15 +10,9 @@ from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.procedures.instructions.steps import step_instructions
 
-from tests.unit.workflows.rehearsal.generated_sites import (
-    Site,
-    Uplink,
-    harmful_steps,
-    parser_for,
-    perform_all,
-)
-from tests.unit.workflows.rehearsal.test_cluster_instructions import commands, last_instructions, succeeds
-from tests.unit.workflows.rehearsal.test_cluster_procedures import (
+from support.sites.generated_sites import Site, Uplink, harmful_steps, parser_for, perform_all
+from tests.unit.workflows.rehearsal.cluster_commands import commands, last_instructions, succeeds
+from tests.unit.workflows.rehearsal.cluster_sites import (
     FOUR,
     PROXMOX,
     TWO,

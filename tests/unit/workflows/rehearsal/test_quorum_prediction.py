@@ -12,7 +12,7 @@ from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.procedures.ordering.search import Goal, OrderSearch
 from multicast_harness._internal.workflows.trial import trial_scenario
 
-from tests.unit.workflows.rehearsal.generated_sites import (
+from support.sites.generated_sites import (
     QUORUM_DEVICE,
     VLAN,
     Site,

@@ -9,7 +9,7 @@ from multicast_harness._internal.workflows.procedures.recorded_state import with
 from multicast_harness._internal.workflows.rehearsal.host_links import host_table
 from multicast_harness._internal.workflows.rehearsal.links import LinkTable, reconcile
 
-from tests.rehearsed_hosts import stanza
+from support.sites.rehearsed_hosts import stanza
 
 COROSYNC = """\
 totem {

@@ -9,9 +9,9 @@ from multicast_harness import check_change, rehearse
 from multicast_harness._internal.workflows.change_check.needs_check import CablingQuestion
 from multicast_harness._internal.workflows.replica.site_replica import plan_of
 
-from benchmarks.agreement.command_agreement_cases.files import LAYOUTS
-from tests.unit.workflows.rehearsal.generated_sites import Site, Uplink
-from tests.unit.workflows.rehearsal.test_multicast_prediction import WITHOUT_QUERIER, with_querier, with_rule
+from support.sites.generated_sites import Site, Uplink
+from support.sites.layouts import LAYOUTS
+from support.sites.multicast_sites import WITHOUT_QUERIER, with_querier, with_rule
 
 pytestmark = pytest.mark.slow
 MEMBERSHIP_S = 260

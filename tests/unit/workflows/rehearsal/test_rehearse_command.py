@@ -1,4 +1,4 @@
-"""``mcast rehearse --no-lab``. tests/lab/test_rehearsals.py runs the replica."""
+"""``mcast rehearse --no-lab``. tests/lab/rehearsals/test_rehearsals.py runs the replica."""
 
 import json
 import shutil

@@ -12,7 +12,7 @@ from multicast_harness._internal.workflows.rehearsal.host_coverage import (
 from multicast_harness._internal.workflows.rehearsal.host_links import host_table
 from multicast_harness._internal.workflows.rehearsal.links import LinkTable, reconcile
 
-from tests.rehearsed_hosts import LACP, linux_bridge, ovs_host, parse_host, rstp_host, stanza
+from support.sites.rehearsed_hosts import LACP, linux_bridge, ovs_host, parse_host, rstp_host, stanza
 
 QUERIER_HOOK = "post-up ( echo 1 > /sys/devices/virtual/net/$IFACE/bridge/multicast_querier )"
 KEYFILES = """\

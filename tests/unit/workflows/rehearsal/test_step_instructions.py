@@ -2,7 +2,7 @@
 
 from multicast_harness._internal.workflows.procedures.instructions.steps import step_instructions
 
-from tests.unit.workflows.rehearsal.generated_sites import Site, Uplink, parser_for, perform_all
+from support.sites.generated_sites import Site, Uplink, parser_for, perform_all
 
 
 def test_console_is_announced_before_ssh_is_cut_off(tmp_path):

@@ -10,9 +10,9 @@ from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.procedures.instructions.model import CommandKind
 
-from tests.unit.workflows.rehearsal import switch_effect_sites as sites
-from tests.unit.workflows.rehearsal.switch_effect_sites import BOND, JUMBO, SINGLE, catalyst, nexus, routeros
-from tests.unit.workflows.rehearsal.test_switch_instructions import lines_of, switch_steps
+from support.sites import switch_effect_sites as sites
+from support.sites.switch_effect_sites import BOND, JUMBO, SINGLE, catalyst, nexus, routeros
+from tests.unit.workflows.rehearsal.switch_runbooks import lines_of, switch_steps
 
 OLDER = "system mtu routing 1500"
 WHOLE_SWITCH = ["apply ash"]

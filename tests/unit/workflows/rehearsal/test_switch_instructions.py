@@ -7,14 +7,19 @@ from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 from multicast_harness._internal.workflows.emit.differences import verify_commands
 from multicast_harness._internal.workflows.procedures.instructions.model import CommandKind
 from multicast_harness._internal.workflows.procedures.instructions.switches import save_commands
-from multicast_harness._internal.workflows.procedures.ordering.steps import StepAction
 from multicast_harness._internal.workflows.rehearsal.page import RunbookTimeline
 
-from tests.unit.workflows.rehearsal.generated_sites import Site
+from support.sites.generated_sites import Site
+from tests.unit.workflows.rehearsal.switch_runbooks import (
+    ACCESS,
+    NODES,
+    PROCURVE,
+    catalyst,
+    lines_of,
+    switch_steps,
+)
 
-NODES = (1, 2, 3)
 SITE = Site(nodes={f"n{number}": "ash" for number in NODES})
-ACCESS = ("switchport mode access", "switchport access vlan 20", "spanning-tree portfast")
 TRUNK = (
     *("switchport mode trunk", "switchport trunk native vlan 20", "spanning-tree portfast trunk"),
     *("switchport trunk allowed vlan 10,12", "switchport trunk allowed vlan add 20"),
@@ -40,30 +45,6 @@ add bridge=bridge interface=ether3 pvid=20
 /interface bridge vlan
 add bridge=bridge untagged=ether1,ether2,ether3 vlan-ids=20
 """
-PROCURVE = """\
-; J9728A Configuration Editor; Created on release #WB.16.10.0009
-hostname "ash"
-interface 1
-   name "n1 eno1"
-   exit
-interface 2
-   name "n2 eno1"
-   exit
-interface 3
-   name "n3 eno1"
-   exit
-vlan 20
-   untagged 1-3
-   exit
-"""
-
-
-def catalyst(port=ACCESS, more="", version="15.2"):
-    lines = [f"version {version}", "hostname ash", "spanning-tree mode rapid-pvst", "vlan 10,12,20"]
-    for number in NODES:
-        lines += [f"interface GigabitEthernet1/0/{number}", f" description n{number} eno1"]
-        lines += [f" {line.format(number=number)}" for line in port]
-    return "\n".join([*lines, more, "end", ""])
 
 
 @pytest.fixture
@@ -86,14 +67,6 @@ def predict(tmp_path, monkeypatch):
         return rehearse("old", "new", lab=False, **options)
 
     return run
-
-
-def switch_steps(runbook):
-    return [step for step in runbook.steps if step.result.slot.transition.step.devices(StepAction.SWITCH)]
-
-
-def lines_of(blocks, kind=CommandKind.SWITCH):
-    return [line.strip() for block in blocks if block.kind is kind for line in block.lines]
 
 
 def assert_leads_to_new_and_back(runbook, old, new):

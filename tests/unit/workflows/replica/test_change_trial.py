@@ -4,7 +4,7 @@ import pytest
 from multicast_harness import check_change
 from multicast_harness._internal.errors import ExitCode
 
-from tests.model.test_unevaluated_input import sosreports
+from support.sites.pasted_sessions import sosreports
 
 
 @pytest.mark.parametrize(

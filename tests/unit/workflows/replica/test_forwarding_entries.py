@@ -4,7 +4,7 @@ import pytest
 from multicast_harness._internal.ingest.bundles import open_inputs
 from multicast_harness._internal.workflows.replica.kernel_state.hosts import Snapshots
 
-from tests.sosreports import write_sosreport
+from support.sites.sosreports import write_sosreport
 
 OWN_MAC, OTHER_MAC = "52:54:00:00:00:03", "52:54:00:00:00:01"
 

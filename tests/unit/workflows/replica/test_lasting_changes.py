@@ -13,8 +13,8 @@ from multicast_harness._internal.workflows.replica.kernel_state.daemon_files imp
 from multicast_harness._internal.workflows.replica.kernel_state.hosts import Snapshots
 from multicast_harness._internal.workflows.replica.kernel_state.model import SettingOwner
 
-from tests.unit.ingest.test_recorded_hosts import RULES, bonded, bridged, link, plain
-from tests.unit.ingest.test_restored_documents import NFT, SAVE, corosync, nft
+from support.sites.recorded_documents import NFT, SAVE, corosync, nft
+from support.sites.recorded_interfaces import RULES, bonded, bridged, link, plain
 
 ADDRESSES = {f"n{number}": ip_address(f"10.0.0.1{number}") for number in (1, 2, 3)}
 PATHS = [

@@ -1,15 +1,11 @@
 """The decisions of the experiments, on a simulated lab in which each fault drops the probes of one path."""
 
 from dataclasses import replace
-from ipaddress import ip_address, ip_interface, ip_network
-from itertools import permutations
+from ipaddress import ip_interface, ip_network
 
 import pytest
 from multicast_harness._internal.engine.netns.replica.trial import Observation
-from multicast_harness._internal.engine.netns.replica.vrrp_states import KeepalivedCheck
-from multicast_harness._internal.engine.netns.workloads.paths import Path
 from multicast_harness._internal.site.linux_commands import command
-from multicast_harness._internal.workflows.replica.application import Application
 from multicast_harness._internal.workflows.replica.daemons import Keepalived
 from multicast_harness._internal.workflows.replica.experiments import CauseSearch, Findings
 from multicast_harness._internal.workflows.replica.kernel_state.model import (
@@ -25,24 +21,7 @@ from multicast_harness._internal.workflows.replica.side_effects import other_pat
 from multicast_harness._internal.workflows.replica.site_replica import SiteReplica
 from multicast_harness._internal.workflows.replica.trials import Trials
 
-ADDRESSES = {f"n{number}": ip_address(f"10.0.0.{number}") for number in (1, 2, 3)}
-PATHS = {
-    (sender, receiver): Path(
-        sender=sender,
-        receiver=receiver,
-        source=ADDRESSES[sender],
-        destination=ADDRESSES[receiver],
-        receiver_address=ADDRESSES[receiver],
-    )
-    for sender, receiver in permutations(ADDRESSES, 2)
-}
-APPLICATION = Application(
-    name="keepalived",
-    addresses={name: {0: address} for name, address in ADDRESSES.items()},
-    paths=tuple(PATHS.values()),
-    keepalived=KeepalivedCheck(routers={}, stable_s=1.0),
-    daemon_hosts=tuple(ADDRESSES),
-)
+from tests.unit.workflows.replica.cluster_paths import ADDRESSES, APPLICATION, PATHS
 
 
 def make_replica(run, **state):

@@ -20,8 +20,8 @@ from multicast_harness._internal.workflows.replica.injection import Injections
 from multicast_harness._internal.workflows.replica.site_replica import plan_of
 from multicast_harness._internal.workflows.replica.trial_lab import StalledError
 
-from tests.unit.workflows.replica.test_replica_matching import ALONE, SPLIT, WHOLE
-from tests.unit.workflows.replica.test_replica_network import corosync_conf, host, replica_of
+from tests.unit.workflows.replica.memberships import ALONE, SPLIT, WHOLE
+from tests.unit.workflows.replica.recorded_sites import corosync_conf, host, replica_of
 
 STALLED = replace(WHOLE, is_stalled=True)
 

@@ -9,18 +9,10 @@ from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause,
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import Delivery, Direction
 from multicast_harness._internal.workflows.health.measurement import RunHealth
-from multicast_harness._internal.workflows.health.symptom import Symptom, View
 from multicast_harness._internal.workflows.replica.matching import can_explain, compare_run, working_paths
 
-from tests.unit.workflows.replica.test_replica_experiments import ADDRESSES, APPLICATION, PATHS
-
-ALL = "n1 n2 n3"
-
-
-def observe(*memberships):
-    groups = [frozenset(members.split()) for members in memberships]
-    views = [View(members=group, count=len(group)) for group in groups]
-    return Symptom(size=3, views=dict(zip(ADDRESSES, views, strict=True)))
+from tests.unit.workflows.replica.cluster_paths import ADDRESSES, APPLICATION, PATHS
+from tests.unit.workflows.replica.memberships import ALL, ALONE, SPLIT, WHOLE, observe
 
 
 def down(*pairs):
@@ -37,7 +29,6 @@ def run_health(*states):
     return RunHealth(symptom=states[-1], views=views, links=links)
 
 
-WHOLE, SPLIT, ALONE = observe(ALL, ALL, ALL), observe("n1 n2", "n1 n2", "n3"), observe("n1", "n2", "n3")
 LINK_DOWN = replace(WHOLE, links=down(("n1", "n3"), ("n3", "n1")))
 N3_TO_N1 = Direction(0, "n3", "n1")
 

@@ -13,7 +13,7 @@ from multicast_harness._internal.workflows.replica.network import ReplicaNetwork
 from multicast_harness._internal.workflows.replica.site_replica import SiteReplica, plan_of
 from multicast_harness._internal.workflows.replica.switch_suspects import switch_suspects
 
-from tests.unit.workflows.replica.test_replica_network import corosync_conf, host, interface, two_links
+from tests.unit.workflows.replica.recorded_sites import corosync_conf, host, interface, two_links
 
 NODES = (1, 2, 3)
 TRUNK = "switchport mode trunk"

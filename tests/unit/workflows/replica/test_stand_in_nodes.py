@@ -6,7 +6,7 @@ from multicast_harness._internal.workflows.replica.application import COROSYNC_C
 from multicast_harness._internal.workflows.replica.kernel_state.hosts import Snapshots
 from multicast_harness._internal.workflows.replica.network import ReplicaNetwork
 
-from tests.sosreports import RULES, write_sosreport
+from support.sites.sosreports import RULES, write_sosreport
 
 
 def restore(folder, **settings):

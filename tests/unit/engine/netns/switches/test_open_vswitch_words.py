@@ -14,7 +14,7 @@ from multicast_harness._internal.net.protocols.effects import Unregistered
 from multicast_harness._internal.net.protocols.snooping_config import RelayTo
 from multicast_harness._internal.scenario.profiles import DataPlane
 
-from tests.unit.analysis.verdicts.factory import plan
+from support.fakes.factory import plan
 
 OLD = """\
  port  VLAN  GROUP                Age

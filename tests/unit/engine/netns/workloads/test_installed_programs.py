@@ -16,7 +16,7 @@ from multicast_harness._internal.plan.workloads.omping import PlanOmping
 from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 from multicast_harness._internal.site.cluster import Transport
 
-from tests.probe_tools import probe_tool
+from support.scenarios.probe_tools import probe_tool
 
 SCENARIO = """\
 scenario: tools

@@ -7,8 +7,8 @@ from multicast_harness._internal.net.protocols.probes.omping import Omping, Ompi
 from multicast_harness._internal.net.protocols.probes.program import OutputLine, PeerStatistics
 from multicast_harness._internal.net.wire.membership import Address
 
-from tests import program_network
-from tests.program_network import Network
+from support.fakes import program_network
+from support.fakes.program_network import Network
 
 __all__ = ["Network", "Node", "mesh"]
 

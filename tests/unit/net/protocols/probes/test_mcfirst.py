@@ -17,7 +17,8 @@ from multicast_harness._internal.net.protocols.probes.program import (
     PeerStatistics,
     ProgramExited,
 )
-from ssmping_bench import lines
+
+from tests.unit.net.protocols.probes.ssmping_bench import lines
 
 GROUP = ip_address("239.192.1.1")
 SOURCE = ip_address("10.77.0.1")

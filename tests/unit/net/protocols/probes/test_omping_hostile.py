@@ -22,7 +22,8 @@ from multicast_harness._internal.net.protocols.probes.program import (
 from multicast_harness._internal.net.wire import omping as wire
 from multicast_harness._internal.net.wire import tlv
 from multicast_harness._internal.net.wire.omping import Message, MessageType, Option, Prefix, Stamp
-from omping_bench import Network, mesh
+
+from tests.unit.net.protocols.probes.omping_bench import Network, mesh
 
 OWN, PEER, OTHER = (IPv4Address(f"10.77.0.{n}") for n in (1, 2, 3))
 STRANGER = IPv4Address("192.0.2.66")

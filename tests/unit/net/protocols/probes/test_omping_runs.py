@@ -22,7 +22,8 @@ from multicast_harness._internal.net.protocols.probes.program import (
     Transmit,
 )
 from multicast_harness._internal.net.wire import omping as wire
-from omping_bench import Network, Node, mesh
+
+from tests.unit.net.protocols.probes.omping_bench import Network, Node, mesh
 
 GROUP = IPv4Address("232.43.211.234")
 PASSING = """\

@@ -23,7 +23,16 @@ from multicast_harness._internal.net.protocols.probes.program import (
 from multicast_harness._internal.net.protocols.probes.ssmping import SsmpingClient, SsmpingConfig
 from multicast_harness._internal.net.protocols.probes.ssmping_statistics import AnswerStatistics, square_root
 from multicast_harness._internal.net.wire import ssmping
-from ssmping_bench import ASKER, SERVER, Bench, Loss, answer_lines, lines, statistics
+
+from tests.unit.net.protocols.probes.ssmping_bench import (
+    ASKER,
+    SERVER,
+    Bench,
+    Loss,
+    answer_lines,
+    lines,
+    statistics,
+)
 
 GROUP = ip_address("224.0.2.1")
 

@@ -18,7 +18,8 @@ from multicast_harness._internal.net.protocols.probes.program import (
 from multicast_harness._internal.net.protocols.probes.ssmping import SsmpingServer, SsmpingServerConfig
 from multicast_harness._internal.net.wire import ssmping
 from multicast_harness._internal.net.wire.ssmping import SsmpingRequest
-from ssmping_bench import lines
+
+from tests.unit.net.protocols.probes.ssmping_bench import lines
 
 ASKER = ip_address("10.77.0.2")
 OWN = ip_address("10.77.0.1")

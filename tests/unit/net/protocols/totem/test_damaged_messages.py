@@ -7,7 +7,7 @@ import pytest
 from multicast_harness._internal.net.protocols.totem.config import TotemConfig
 from multicast_harness._internal.net.protocols.totem.program import ClusterNode, ClusterNodeConfig, RingFormed
 
-from tests.program_network import DELAY_S, Network, Node
+from support.fakes.program_network import DELAY_S, Network, Node
 
 ADDRESSES = tuple(IPv4Address(f"10.77.0.{number}") for number in (1, 2, 3))
 

@@ -10,7 +10,8 @@ import pytest
 from multicast_harness._internal.net.protocols.totem.config import TotemConfig
 from multicast_harness._internal.net.protocols.totem.effects import GatherReason, Reopen, RetransmitRequested
 from multicast_harness._internal.net.wire.totem import MergeDetect, Multicast, RingId
-from totem_ring import Cluster, everything
+
+from tests.unit.net.protocols.totem.totem_ring import Cluster, everything
 
 
 def mute(number):

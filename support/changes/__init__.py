@@ -1,0 +1,1 @@
+"""Changes to a site, most of them labelled with their expected result."""

@@ -1,0 +1,1 @@
+"""Random changes to the sites in ``support/layouts``."""

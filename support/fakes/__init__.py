@@ -1,0 +1,1 @@
+"""Stand-ins for backends, switches, networks and operating systems."""

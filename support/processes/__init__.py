@@ -1,0 +1,1 @@
+"""Helpers that start and drive other processes."""

@@ -1,0 +1,1 @@
+"""Hosts that real tools configure in a separate kernel, for comparisons with the model."""

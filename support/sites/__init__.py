@@ -1,0 +1,1 @@
+"""Generators and editors of the configuration files, archives and pasted output of a site."""
