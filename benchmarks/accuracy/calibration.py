@@ -30,10 +30,10 @@ from dataclasses import replace
 from pathlib import Path
 from random import Random
 
-from calibration_cases import scenarios
 from multicast_harness._internal.scenario import profiles
 from multicast_harness._internal.workflows.calibration.inference import Finding, infer
 
+from benchmarks.accuracy.calibration_cases import scenarios
 from benchmarks.accuracy.calibration_cases.switches import KINDS, RandomSwitch
 from support.fakes import emulated_bench
 from support.fakes.emulated_bench import Conditions, EmulatedSwitch, observable, true_values, wrong_values

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from multicast_harness import predict, run_scenario, scenario_from_data
 
-from calibration_cases.switches import RandomSwitch
+from benchmarks.accuracy.calibration_cases.switches import RandomSwitch
 
 HOSTS = ("r1", "n1", "n2", "n3")
 """The hosts on the ports 1 to 4."""
