@@ -32,6 +32,7 @@ from pathlib import Path
 
 from multicast_harness import Budget, Faults, Lab, Nemesis, Node, replay_faults, search_faults
 
+from support import REPOSITORY
 from support.seeds import parse_seeds
 
 SOURCE = Path(__file__).parent / "fault_search_cases" / "replica.c"
@@ -108,7 +109,10 @@ def in_new_process(call: tuple) -> dict:
     """Call ``search`` or ``replay`` in a new process, and add its real time to the result."""
     began_s = time.monotonic()
     command = [sys.executable, "-m", __spec__.name, "--call", json.dumps(call)]
-    output = subprocess.run(command, stdout=subprocess.PIPE, check=True).stdout
+    # The working directory is a temporary folder, from which the child cannot import this module.
+    path = os.pathsep.join(filter(None, (os.environ.get("PYTHONPATH"), str(REPOSITORY))))
+    environment = os.environ | {"PYTHONPATH": path}
+    output = subprocess.run(command, env=environment, stdout=subprocess.PIPE, check=True).stdout
     return json.loads(output) | {"real_s": time.monotonic() - began_s}
 
 
