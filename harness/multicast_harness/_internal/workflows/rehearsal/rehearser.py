@@ -14,6 +14,7 @@ from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.errors import HostError, HostRefusedError, RuleRejectedError, ScenarioError
 from multicast_harness._internal.site.cluster import Program
+from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.needs.assessment import NeedResult
 from multicast_harness._internal.workflows.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.needs.delivery import Health
@@ -27,7 +28,7 @@ from multicast_harness._internal.workflows.procedures.ordering.procedures import
     RolloutProcedure,
     find_rollback,
 )
-from multicast_harness._internal.workflows.procedures.ordering.steps import with_undo_versions
+from multicast_harness._internal.workflows.procedures.ordering.steps import StepAction, with_undo_versions
 from multicast_harness._internal.workflows.procedures.ordering.syntax import StepParser
 from multicast_harness._internal.workflows.rehearsal.given_steps import with_shared_copy
 from multicast_harness._internal.workflows.rehearsal.known_limits import load_assumptions
@@ -174,7 +175,7 @@ class Rehearser:
             is_acceptable = alternative.is_order or is_repair
             if given is None and is_acceptable:
                 return replace(outcome, main=trial)
-            return replace(outcome, offered=trial)
+            return replace(outcome, offered=_with_omissions(trial, given))
         return outcome
 
     def rehearse_rollbacks(self, trial: ProcedureTrial) -> dict[int, ProcedureTrial]:
@@ -256,9 +257,8 @@ class Rehearser:
             failed_start = describe_failed_start(history, 0.0, observed_start.slot.end_s)
             reason = failed_start or observed_start.needs[QUORUM].reason
             return replace(trial, error=f"the replica is not healthy before the first step: {reason}")
-        observed_trial = replace(
-            trial, results=results, is_rehearsed=True, assumptions=tuple(_lab_assumptions(history))
-        )
+        assumptions = (*load_assumptions(history, observed_start.slot.end_s), *_lab_assumptions(history))
+        observed_trial = replace(trial, results=results, is_rehearsed=True, assumptions=assumptions)
         return self._with_unmet_needs(observed_trial)
 
     def _with_unmet_needs(self, trial: ProcedureTrial) -> ProcedureTrial:
@@ -279,13 +279,31 @@ class Rehearser:
         return replace(trial, unmet=(*outages, *lost_redundancy))
 
 
+def _with_omissions(offered: ProcedureTrial, given: RolloutProcedure | None) -> ProcedureTrial:
+    """Name the devices that the user's steps turn off, but an offered procedure does not, in its title."""
+    if given is None:
+        return offered
+    procedure = offered.procedure
+    omitted = sorted(_powered_off(given) - _powered_off(procedure))
+    if not omitted:
+        return offered
+    title = f"{procedure.title}, without turning off {join_names(omitted)}"
+    return replace(offered, procedure=replace(procedure, title=title))
+
+
+def _powered_off(procedure: RolloutProcedure) -> set[str]:
+    devices: set[str] = set()
+    for transition in procedure.transitions:
+        devices.update(transition.step.devices(StepAction.POWER_OFF))
+    return devices
+
+
 def _lacks_quorum(result: StepResult) -> bool:
     return result.needs[QUORUM].health is Health.BROKEN
 
 
 def _lab_assumptions(history: History) -> Iterator[Assumption]:
     """Yield the assumptions of a run, without references to its temporary scenario file."""
-    yield from load_assumptions(history)
     plan = history.plan
     for entry in (*plan.assumptions, *Selector(history).defaults_of_run()):
         is_temporary = Path(entry.file).name == plan.file.name
