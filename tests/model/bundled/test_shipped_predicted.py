@@ -1,0 +1,43 @@
+"""Every shipped scenario as the model sees it: its own verdicts hold, and faults differ from their fixes.
+
+The labs of the same scenarios are asked for the same in tests/lab and in scenarios/; here it takes
+milliseconds. These tests run with the other slow tests of the shipped scenarios, which share the predictions.
+"""
+
+from __future__ import annotations
+
+from itertools import product
+
+import pytest
+from multicast_harness._internal.analysis.verdicts.judge import Status, judge
+from multicast_harness._internal.scenario.model import VariantRole
+
+from tests.model.shipped import PLANS, records, together
+
+pytestmark = pytest.mark.slow
+
+NAMES = [pytest.param(name, marks=together(plan)) for name, plan in PLANS.items()]
+PAIRS = [
+    pytest.param(fault.name, fix.name, marks=together(fault))
+    for fault, fix in product(PLANS.values(), PLANS.values())
+    if fault.file == fix.file and (fault.role, fix.role) == (VariantRole.FAULT.value, VariantRole.FIX.value)
+]
+
+
+def judged(seen, expected):
+    verdicts = judge(PLANS[seen], records(seen), PLANS[expected].expectations)
+    return {verdict.expectation.where.text: verdict for verdict in verdicts}
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_prediction_meets_expectations(name):
+    wrong = {text: one.got for text, one in judged(name, name).items() if one.status is not Status.PASSED}
+    assert not wrong
+
+
+@pytest.mark.parametrize(("fault", "fix"), PAIRS)
+def test_prediction_distinguishes_fault_from_fix(fault, fix):
+    fault_when_fixed = {text: one.status for text, one in judged(fix, fault).items()}
+    fix_when_faulty = {text: one.status for text, one in judged(fault, fix).items()}
+    assert Status.FAILED in fault_when_fixed.values(), fault_when_fixed
+    assert Status.FAILED in fix_when_faulty.values(), fix_when_faulty
