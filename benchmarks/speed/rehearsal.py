@@ -1,4 +1,4 @@
-"""Time `mcast rehearse` on unicast rollouts and on the repair of a multicast cluster.
+"""Time `mcast rehearse` on unicast rollouts, and the diagnosis and the rehearsal in the README.
 
 python -m benchmarks.speed.rehearsal [--nodes 4 16] [--baseline CHECKOUT] [--only unicast|multicast]
 python -m benchmarks.speed.rehearsal --no-lab --nodes 30
@@ -6,10 +6,13 @@ The unicast rollout adds a second corosync link to a Proxmox VE cluster. Each no
 switches. The rollout changes both switches, the network of every node and corosync.conf. The targets on two
 idle cores are two minutes for 4 nodes and ten minutes for 16.
 
---baseline also runs each unicast rollout with the code of another checkout, and prints the ratio of the CPU
-times. The target is at most 1.5. The CPU time includes all child processes.
+The multicast rollout is that of the README: `mcast diagnose` writes a fix for examples/querier, which adds a
+querier for 4 nodes, and `mcast rehearse` applies it. The targets on two idle cores are 2 s and 10 s.
 
-The multicast rollout is examples/querier, which adds a querier for 4 nodes. Its target is two minutes.
+--baseline also runs each command with the code of another checkout, and prints the ratio of the CPU times.
+The CPU time includes all child processes, such as the kernel. If the checkout has other kernel patches, run
+its own "mcast kernel build" first. The target is at most 1.5. Beside release 0.6.0, it is at most 0.6 for the
+README's diagnosis and 0.5 for its rehearsal.
 
 --no-lab measures `mcast rehearse --no-lab` on the unicast rollouts: the check of the new state, the order
 search and the runbook. Its target is 21 seconds for 30 nodes.
@@ -25,6 +28,7 @@ import ctypes
 import json
 import os
 import resource
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -36,15 +40,28 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 _PR_SET_CHILD_SUBREAPER = 36
 _ORPHAN_TIMEOUT_S = 10.0
+_README_DIAGNOSIS = (
+    *("diagnose", "examples/querier/old", "examples/querier/omping.txt"),
+    *("--write-fix", "fixed", "--html", "case.html"),
+)
+_README_FIX = "fixed/mcast-fix.json"
+
+
+@dataclass(frozen=True, kw_only=True)
+class TimedRun:
+    """The output and the cost of one command."""
+
+    output: str
+    exit_code: int
+    elapsed_s: float
+    cpu_s: float
 
 
 @dataclass(frozen=True, kw_only=True)
 class Measurement:
-    """The cost and the result of one rehearsal."""
+    """A command and the result that it has reported."""
 
-    step_count: int
-    elapsed_s: float
-    cpu_s: float
+    run: TimedRun
     verdict: str
     is_passed: bool
 
@@ -127,45 +144,71 @@ def prepare(checkout: Path) -> None:
     run_python(checkout, ROOT, "-m", "compileall", "-q", str(package))
 
 
-def measure(title: str, checkout: Path, folder: Path, *, uses_lab: bool = True) -> Measurement:
-    """Rehearse the rollout from "old" to "new" in a folder, and print a row of the table."""
-    options = ["--json"] if uses_lab else ["--json", "--no-lab"]
+def run_timed(checkout: Path, folder: Path, *arguments: str) -> TimedRun:
+    """Run mcast with the code of a checkout, and wait for all of its descendants."""
     began_s, used_s = time.monotonic(), cpu_s()
-    done = run_python(checkout, folder, "-m", "multicast_harness", "rehearse", *options, "old", "new")
+    done = run_python(checkout, folder, "-m", "multicast_harness", *arguments)
     elapsed_s = time.monotonic() - began_s
     reap_orphans()
     if not done.stdout:
         sys.exit(done.stderr)
-    result = json.loads(done.stdout)
-    if uses_lab:
-        is_passed = done.returncode == 0
-    else:  # Without a lab, the best possible status is "unverified".
-        is_passed = result["status"] == "unverified" and result["runbook"]["is_safe"]
-    found = Measurement(
-        step_count=len(result["runbook"]["steps"]),
-        elapsed_s=elapsed_s,
-        cpu_s=cpu_s() - used_s,
-        verdict=result["verdict"],
-        is_passed=is_passed,
+    return TimedRun(
+        output=done.stdout, exit_code=done.returncode, elapsed_s=elapsed_s, cpu_s=cpu_s() - used_s
     )
-    times = f"{found.elapsed_s:>7.1f} s {found.cpu_s:>7.1f} s"
-    print(f"{title:<28} {found.step_count:>5} {times}  {found.verdict}", flush=True)
-    return found
 
 
-def measure_unicast(node_count: int, baseline: Path | None, *, uses_lab: bool) -> list[Measurement]:
-    """Rehearse the unicast rollout with this checkout, and then with the baseline if there is one."""
-    title = f"unicast, {node_count} nodes"
+def measure_rehearsal(checkout: Path, folder: Path, *arguments: str) -> Measurement:
+    run = run_timed(checkout, folder, "rehearse", "--json", *arguments)
+    result = json.loads(run.output)
+    if "--no-lab" in arguments:  # Without a lab, the best possible status is "unverified".
+        is_passed = result["status"] == "unverified" and result["runbook"]["is_safe"]
+    else:
+        is_passed = run.exit_code == 0
+    return Measurement(run=run, verdict=result["verdict"], is_passed=is_passed)
+
+
+def measure_diagnosis(checkout: Path, folder: Path) -> Measurement:
+    run = run_timed(checkout, folder, *_README_DIAGNOSIS)
+    if not (folder / _README_FIX).exists():
+        sys.exit(f"the diagnosis has written no fix:\n{run.output}")
+    return Measurement(run=run, verdict="wrote a fix", is_passed=True)
+
+
+def report(title: str, measurements: list[Measurement]) -> None:
+    """Print the row of this checkout, and then the row of the baseline and the ratio if there is one."""
+    for label, measurement in zip((title, f"{title}, baseline"), measurements, strict=False):
+        run = measurement.run
+        print(f"{label:<28} {run.elapsed_s:>7.1f} s {run.cpu_s:>7.1f} s  {measurement.verdict}", flush=True)
+    current, *baselines = measurements
+    for baseline in baselines:
+        ratio = current.run.cpu_s / baseline.run.cpu_s
+        print(f"{title}: {ratio:.2f} times the CPU time of the baseline", flush=True)
+
+
+def measure_unicast(node_count: int, checkouts: list[Path], *, uses_lab: bool) -> list[Measurement]:
+    """Rehearse the unicast rollout with each checkout."""
+    options = [] if uses_lab else ["--no-lab"]
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
         write_site(folder / "old", range(1, node_count + 1), range(1))
         write_site(folder / "new", range(1, node_count + 1), range(2))
-        current = measure(title, ROOT, folder, uses_lab=uses_lab)
-        if baseline is None:
-            return [current]
-        earlier = measure(f"{title}, baseline", baseline, folder, uses_lab=uses_lab)
-    print(f"{title}: {current.cpu_s / earlier.cpu_s:.2f} times the CPU time of the baseline", flush=True)
-    return [current, earlier]
+        measurements = [measure_rehearsal(checkout, folder, *options, "old", "new") for checkout in checkouts]
+    report(f"unicast, {node_count} nodes", measurements)
+    return measurements
+
+
+def measure_readme(checkouts: list[Path]) -> list[Measurement]:
+    """Run the README's diagnosis with each checkout, and rehearse the fix that it has written."""
+    diagnoses, rehearsals = [], []
+    for checkout in checkouts:
+        with tempfile.TemporaryDirectory() as name:
+            folder = Path(name)
+            shutil.copytree(ROOT / "examples/querier", folder / "examples/querier")
+            diagnoses.append(measure_diagnosis(checkout, folder))
+            rehearsals.append(measure_rehearsal(checkout, folder, _README_FIX, "fixed"))
+    report("README diagnosis", diagnoses)
+    report("README rehearsal", rehearsals)
+    return [*diagnoses, *rehearsals]
 
 
 def main() -> int:
@@ -177,19 +220,18 @@ def main() -> int:
     arguments = parser.parse_args()
     if arguments.no_lab and arguments.only == "multicast":
         parser.error("--no-lab measures only the unicast rollouts")
-    baseline = arguments.baseline and arguments.baseline.resolve()
+    checkouts = [ROOT, arguments.baseline.resolve()] if arguments.baseline else [ROOT]
     adopt_orphans()
-    prepare(ROOT)
-    if baseline:
-        prepare(baseline)
+    for checkout in checkouts:
+        prepare(checkout)
 
-    print(f"{'rollout':<28} {'steps':>5} {'elapsed':>9} {'CPU':>9}  result")
+    print(f"{'command':<28} {'elapsed':>9} {'CPU':>9}  result")
     measurements = []
     if arguments.only != "multicast":
         for node_count in arguments.nodes:
-            measurements += measure_unicast(node_count, baseline, uses_lab=not arguments.no_lab)
+            measurements += measure_unicast(node_count, checkouts, uses_lab=not arguments.no_lab)
     if arguments.only != "unicast" and not arguments.no_lab:
-        measurements.append(measure("multicast, 4 nodes", ROOT, ROOT / "examples/querier"))
+        measurements += measure_readme(checkouts)
     return 0 if all(measurement.is_passed for measurement in measurements) else 1
 
 

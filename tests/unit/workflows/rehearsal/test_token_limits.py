@@ -11,8 +11,8 @@ from multicast_harness._internal.workflows.rehearsal.schedule import schedule
 from multicast_harness._internal.workflows.replica.kernel_state.daemon_files import COROSYNC
 from multicast_harness._internal.workflows.replica.site_replica import plan_of
 
-from tests.unit.workflows.rehearsal.generated_sites import Site, parser_for, perform_all
-from tests.unit.workflows.rehearsal.test_multicast_prediction import WITHOUT_QUERIER, with_querier, with_rule
+from support.sites.generated_sites import Site, parser_for, perform_all
+from support.sites.multicast_sites import WITHOUT_QUERIER, with_querier, with_rule
 
 pytestmark = pytest.mark.slow
 
