@@ -120,10 +120,23 @@ def _is_replaceable(path: Path, kind: Kind) -> bool:
     return not head or (head.startswith(kind.starts) and kind.mark.encode() in head)
 
 
-def check_output_folder(path: Path, *, inputs: Iterable[Path] = (), option: str) -> None:
-    """Raise HostError if an output folder cannot be created, or would replace files that must be kept."""
+def check_output_folder(
+    path: Path, *, inputs: Iterable[Path] = (), option: str, replaces: bool = True
+) -> None:
+    """Raise HostError if an output folder is in an input, cannot be created, or has files that must be kept.
+
+    If ``replaces`` is false, the command only adds files to the folder, and creates its parents.
+    """
     other = f"choose another name with {option}"
+    inputs = list(inputs)
     try:
+        target = path.resolve()
+        for source in inputs:
+            if source.is_dir() and target.is_relative_to(source.resolve()):
+                problem = f"{path} is in the input folder {source}, and would become a part of the input"
+                raise OverwriteError(problem, f"choose a folder outside {source} with {option}")
+        if not replaces:
+            return
         if not path.absolute().parent.is_dir():
             problem = f"{path} cannot be written: the folder {path.parent} does not exist"
             raise HostError(problem, f"create the folder, or {other}")
@@ -131,7 +144,6 @@ def check_output_folder(path: Path, *, inputs: Iterable[Path] = (), option: str)
             return
         if not path.is_dir():
             raise OverwriteError(f"{path} already exists and is not a folder", other)
-        target = path.resolve()
         if Path.cwd().is_relative_to(target):
             raise OverwriteError(f"{path} is or contains the current folder", other)
         for source in inputs:

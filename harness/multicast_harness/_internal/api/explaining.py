@@ -148,6 +148,6 @@ def _parse_time(plan: Plan, at: float | str | None) -> float:
     except ValueError as error:
         raise ArgumentError("at", str(error)) from error
     if at_s > plan.duration_s:
-        message = f"{at} is after the end of the scenario ({seconds(plan.duration_s)})"
+        message = f"{seconds(at_s)} is after the end of the scenario ({seconds(plan.duration_s)})"
         raise ArgumentError("at", message)
     return at_s

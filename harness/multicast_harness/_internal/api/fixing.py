@@ -22,6 +22,8 @@ from multicast_harness._internal.plan.relevance import relevant_assumptions
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.model import VariantRole
+from multicast_harness._internal.site_options import resolve_platform
+from multicast_harness._internal.workflows.emit.data import switches
 from multicast_harness._internal.workflows.fix.result import FixResult, LabProof
 from multicast_harness._internal.workflows.fix.search import (
     Fix,
@@ -84,6 +86,7 @@ def find_fix(
         results = "; ".join(executor.answer(inconclusive_results, plan))
         note = f"no fix can be verified, because the run without a change is inconclusive: {results}"
         unchanged = replace(unchanged, notes=(note,))
+    platform = resolve_platform(platform, switches())
     commands = FixCommands(variant=variant, plan=plan, expect=goal, platform=platform, by=executor)
     found = find_fixes(
         variant,

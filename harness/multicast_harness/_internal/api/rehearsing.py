@@ -46,6 +46,7 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     accept: Sequence[str] = (),
     accept_loss: Sequence[str] = (),
     accept_degraded: bool = False,
+    strict: bool = False,
     lab: bool = True,
     lab_within_s: float | None = None,
     on_progress: Callable[[str], None] = lambda _: None,
@@ -94,12 +95,14 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     procedure_files = ticket_paths if steps is None else [*ticket_paths, Path(steps)]
 
     inputs = read_inputs(before, after, lines, tickets, procedure_files, on_progress, site_options)
-    on_inputs([*procedure_files, *inputs.paths, *(switch.path for switch in inputs.old.measured.values())])
+    profiles = [switch.path for switch in inputs.old.measured.values()]
+    paths = (before, after, *procedure_files, *inputs.paths, *profiles)
+    on_inputs(paths)
     rollout = inputs.resolve(site_options.fencing, options)
 
     def evaluate(result: CheckResult) -> ChangeReport:
         report = apply_acceptances(result, acceptances, intended, accept_degraded=accept_degraded)
-        return replace(report, requires_healthy=True)
+        return replace(report, is_strict=strict, requires_healthy=True)
 
     end_state = EndStateCheck(
         rollout=rollout,
@@ -114,7 +117,7 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     )
 
     def with_notes(result: Rehearsal) -> Rehearsal:
-        return replace(result, notes=tuple(notes))
+        return replace(result, notes=tuple(notes), inputs=paths)
 
     rehearsal = run_rehearsal(
         request,

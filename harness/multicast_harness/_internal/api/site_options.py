@@ -9,7 +9,7 @@ from multicast_harness._internal.api.scenarios import FilePath
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.plan.types.fencing import FencingKind
 from multicast_harness._internal.scenario.source import closest
-from multicast_harness._internal.site_options import NO_FENCING, SiteOptions
+from multicast_harness._internal.site_options import NO_FENCING, SiteOptions, resolve_platform
 
 FENCING_POLICIES = (*(kind.value for kind in FencingKind), NO_FENCING)
 
@@ -24,6 +24,7 @@ def parse_site_options(
     ignore_needs: Iterable[str] | str = (),
 ) -> SiteOptions:
     """Return the site options. Raises ArgumentError for an unknown platform or fencing policy."""
+    platform = platform and resolve_platform(platform, platform_names())
     if platform and platform not in platform_names():
         raise ArgumentError("platform", f"unknown platform {platform!r}{closest(platform, platform_names())}")
     if fencing is not None and fencing not in FENCING_POLICIES:

@@ -20,6 +20,7 @@ import multicast_harness
 from multicast_harness._internal import streams
 from multicast_harness._internal.cli.shared.command_group import SuggestingGroup
 from multicast_harness._internal.cli.shared.heartbeat import HEARTBEAT
+from multicast_harness._internal.cli.shared.options import QUIET, is_quiet
 from multicast_harness._internal.errors import ExitCode, HarnessError, HostError
 from multicast_harness._internal.terminal import fit_terminal
 
@@ -80,7 +81,6 @@ _WITHOUT_HEARTBEAT = frozenset(
     {"exec", "shell", "capture", "watch", "listen", "omping", "ssmping", "asmping", "ssmpingd", "mcfirst"}
 )
 """The commands that give the terminal to another program, or show live traffic until the user ends them."""
-_IS_QUIET = "mcast.is_quiet"
 _OTHER_NAMES = {"situations": "platforms"}
 """Aliases for former command names and common guesses. They are not listed in the help."""
 _GROUPS = {
@@ -165,7 +165,7 @@ class _LazyGroup(SuggestingGroup):
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         # The heartbeat starts before the subcommand parses its options.
-        ctx.meta[_IS_QUIET] = "-q" in args or "--quiet" in args
+        ctx.meta[QUIET] = "-q" in args or "--quiet" in args
         return super().parse_args(ctx, args)
 
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
@@ -201,7 +201,7 @@ class _LazyGroup(SuggestingGroup):
 def cli(context: click.Context) -> None:
     """The root command group. Its help text is ``_HELP``."""
     name = context.invoked_subcommand or ""
-    if name not in _WITHOUT_HEARTBEAT and not context.meta[_IS_QUIET]:
+    if name not in _WITHOUT_HEARTBEAT and not is_quiet():
         context.with_resource(HEARTBEAT.running(name))
 
 

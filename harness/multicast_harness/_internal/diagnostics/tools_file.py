@@ -19,6 +19,7 @@ _MODULES = (
     "errors.py",
     "files.py",
     "secrets",
+    "site_options.py",
     "streams.py",
     "terminal.py",
     "text.py",

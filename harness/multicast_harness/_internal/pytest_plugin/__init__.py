@@ -83,8 +83,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     )
     group.addoption(
         "--harness-listen-first",
-        type=float,
-        metavar="SECONDS",
+        metavar="DURATION",
         help="time to listen for other hosts on the real switch before each run",
     )
     group.addoption(

@@ -8,9 +8,9 @@ import pytest
 
 from multicast_harness._internal.engine.common.real_switch import RealSwitch
 from multicast_harness._internal.engine.runner.real_switch import check_one_configuration
-from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.pytest_plugin.items import ScenarioItem
 from multicast_harness._internal.pytest_plugin.shared import FIXTURE, SEARCH_FIXTURE
+from multicast_harness._internal.scenario.source.duration import parse_argument
 
 _OPTION = "--harness-real-switch"
 
@@ -21,13 +21,14 @@ class RealSwitchPlugin:
     def __init__(self, config: pytest.Config) -> None:
         if config.getoption("numprocesses", None):
             raise pytest.UsageError(f"{_OPTION}: parallel workers cannot share a real switch; use -n 0")
+        listen = config.getoption("--harness-listen-first")
         try:
             self._switch = RealSwitch.parse(
                 config.getoption(_OPTION),
                 allow_other_hosts=config.getoption("--harness-allow-other-hosts"),
-                listen_s=config.getoption("--harness-listen-first"),
+                listen_s=None if listen is None else parse_argument(listen),
             )
-        except ArgumentError as error:
+        except ValueError as error:
             raise pytest.UsageError(f"{_OPTION}: {error}") from None
 
     def pytest_collection_finish(self, session: pytest.Session) -> None:
@@ -35,7 +36,7 @@ class RealSwitchPlugin:
         scenarios = [item for item in session.items if isinstance(item, ScenarioItem)]
         try:
             check_one_configuration((item.request.plan for item in scenarios), self._switch.name)
-        except ArgumentError as error:
+        except ValueError as error:
             raise pytest.UsageError(f"{_OPTION}: {error}") from None
         for item in scenarios:
             item.request = replace(item.request, real_switch=self._switch)

@@ -4,6 +4,7 @@ import io
 
 import pytest
 from multicast_harness._internal.cli.shared import progress
+from multicast_harness._internal.cli.shared.heartbeat import HEARTBEAT
 from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.engine.runner.events import PhaseEntered, Progress
 
@@ -76,3 +77,14 @@ def test_progress_without_events_shows_completed_count(clock: list[float]) -> No
     line.set_progress(20, "querier=on count=4")
 
     assert stream.getvalue() == "\r\033[K2 s: 20 of 300 done, querier=on count=4: predict"
+
+
+def test_seconds_count_from_the_start_of_the_command(clock: list[float]) -> None:
+    stream = io.StringIO()
+    with HEARTBEAT.running("rehearse"), HEARTBEAT.muted():
+        clock[0] += 31.0
+        line = ProgressLine(stream, 1)
+        clock[0] += 3.0
+        line.set_activity("reading")
+
+    assert stream.getvalue() == "34 s: reading\n"

@@ -17,20 +17,25 @@ from multicast_harness._internal.api.auditing import audit
 from multicast_harness._internal.api.site_options import parse_site_options
 from multicast_harness._internal.cli.configs.audit_report import Report, format_data, format_html, format_text
 from multicast_harness._internal.cli.configs.fix_inputs import scenario_argument, without_temporary_path
-from multicast_harness._internal.cli.shared.assumption_options import (
-    all_assumptions_option,
+from multicast_harness._internal.cli.shared.bundled import InputPath
+from multicast_harness._internal.cli.shared.options import (
+    OUTPUT_FOLDER,
+    all_option,
+    html_option,
+    json_option,
+    quiet_option,
     strict_option,
 )
 from multicast_harness._internal.cli.shared.prediction_options import PredictionOptions, prediction_options
 from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.cli.shared.selection import variants
 from multicast_harness._internal.cli.shared.site_options import site_options
+from multicast_harness._internal.cli.shared.value_types import Duration
 from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
 from multicast_harness._internal.errors import ExitCode, write_error
-from multicast_harness._internal.output import Kind, write_output
+from multicast_harness._internal.output import Kind, check_output_folder, write_output
 from multicast_harness._internal.reporting.html import target
 from multicast_harness._internal.scenario.loader import BASE, SUFFIX, LoadedVariant
-from multicast_harness._internal.scenario.source import duration
 from multicast_harness._internal.workflows.audit import reproduction
 from multicast_harness._internal.workflows.audit.model import AuditResult
 
@@ -47,7 +52,7 @@ Each finding has a remedy and a scenario file that reproduces the failure in a l
 Examples:
   mcast audit site.scenario.yaml --fencing proxmox
   mcast audit corosync.conf *.interfaces *.cfg --html audit.html
-  mcast audit site.scenario.yaml --pairs --format json
+  mcast audit site.scenario.yaml --pairs --json
 
 \b
 Exit codes:
@@ -57,21 +62,13 @@ Exit codes:
 """
 
 
-def _parse_pause(context: click.Context, option: click.Parameter, text: str | None) -> float | None:
-    try:
-        return None if text is None else duration.parse(text)
-    except ValueError as error:
-        raise click.BadParameter(str(error), context, option) from error
-
-
 @click.command(name="audit", help=_HELP)
-@click.argument("files", metavar="FILE...", nargs=-1, required=True)
+@click.argument("files", type=InputPath(readable=False), metavar="FILE...", nargs=-1, required=True)
 @site_options("fencing", "platform", "vlan", "profile")
 @click.option(
     "--max-pause",
     "max_pause_s",
-    metavar="DURATION",
-    callback=_parse_pause,
+    type=Duration(),
     help="The longest harmless delivery pause. Defaults to 3 s more than a crashed node causes, at most 45s.",
 )
 @click.option("--pairs", is_flag=True, help="Also try each pair of failures that are harmless alone.")
@@ -84,18 +81,19 @@ def _parse_pause(context: click.Context, option: click.Parameter, text: str | No
     show_default=True,
     help="Output format.",
 )
+@json_option()
+@html_option()
 @click.option(
-    "--html", type=click.Path(path_type=Path), metavar="FILE", help="Also write the report as HTML."
-)
-@click.option(
+    "--write-scenarios",
     "--scenarios",
     "folder",
-    type=click.Path(path_type=Path, file_okay=False),
-    metavar="FOLDER",
+    type=OUTPUT_FOLDER,
+    metavar="DIR",
     help="The folder for the scenarios that reproduce the findings. Defaults to .harness/audit/NAME.",
 )
-@strict_option
-@all_assumptions_option
+@strict_option()
+@all_option()
+@quiet_option()
 @prediction_options
 def command(  # noqa: PLR0913  one parameter per option
     *,
@@ -105,10 +103,11 @@ def command(  # noqa: PLR0913  one parameter per option
     pairs: bool,
     cluster: str | None,
     form: str,
+    wants_json: bool,
     html: Path | None,
     folder: Path | None,
     strict: bool,
-    all_assumptions: bool,
+    show_all: bool,
     predicting: PredictionOptions,
     **site: Any,
 ) -> ExitCode:
@@ -116,6 +115,8 @@ def command(  # noqa: PLR0913  one parameter per option
     inputs = [Path(name) for name in files]
     if html is not None:
         target.check(html, inputs=inputs, option="--html")
+    if folder is not None:
+        check_output_folder(folder, inputs=inputs, option="--scenarios", replaces=False)
     line = ProgressLine(sys.stderr, 0)
     # Unlike the other site options, --fencing also applies to a scenario.
     with scenario_argument(files, parse_site_options(**site)) as argument, predicting.campaign() as batch:
@@ -136,11 +137,11 @@ def command(  # noqa: PLR0913  one parameter per option
     result = _without_temporary_paths(result)
     commands = _write_scenarios(result, folder or _default_folder(variant), [*inputs, variant.file])
     report = Report(result=result, commands=commands)
-    if form == "json":
+    if wants_json or form == "json":
         click.echo(json.dumps(format_data(report), indent=2))
     else:
         colour = sys.stdout.isatty() and not os.environ.get("NO_COLOR")
-        click.echo(format_text(report, colour=colour, all_assumptions=all_assumptions))
+        click.echo(format_text(report, colour=colour, all_assumptions=show_all))
     if html is not None:
         target.write(format_html(report), html, inputs=inputs, option="--html")
     return result.exit_code
@@ -174,7 +175,7 @@ def _write_scenarios(result: AuditResult, folder: Path, inputs: list[Path]) -> t
         try:
             folder.mkdir(parents=True, exist_ok=True)
         except OSError as error:
-            raise write_error(folder, error, option="--scenarios FOLDER") from error
+            raise write_error(folder, error, option="--scenarios DIR") from error
         write_output(path, finding.scenario, _SCENARIO, inputs=inputs, option="--scenarios")
         commands.append(shlex.join(("mcast", "run", path.as_posix())))
     return tuple(commands)

@@ -1,11 +1,13 @@
-"""The Markdown, JUnit and HTML reports of ``mcast check-change``."""
+"""The Markdown, JUnit and HTML reports of ``mcast check-change`` and ``mcast rehearse``."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
+from functools import partial
+from typing import TYPE_CHECKING
 
-from multicast_harness._internal.assumptions import summarize
+from multicast_harness._internal.assumptions import Assumption, summarize
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.output import Kind
 from multicast_harness._internal.reporting.html.target import PAGE
@@ -21,10 +23,11 @@ from multicast_harness._internal.workflows.change_check.report import (
 from multicast_harness._internal.workflows.sharding.junit import KIND, junit
 from multicast_harness._internal.workflows.sharding.record import RunResult
 
+if TYPE_CHECKING:
+    from multicast_harness._internal.workflows.rehearsal.result import Rehearsal
+
+MARKDOWN = Kind(name="Markdown report written by mcast", starts=(b"<!-- mcast ",))
 HTML, JUNIT = PAGE, KIND
-MARKDOWN = Kind(
-    name="Markdown report written by mcast", mark="<!-- mcast check-change -->", starts=(b"<!--",)
-)
 _MAX_MARKDOWN = 60_000
 """The maximum length of a Markdown report, in characters.
 
@@ -33,23 +36,29 @@ GitHub rejects a comment of more than 65,536 characters.
 
 
 def format_markdown(report: ChangeReport) -> str:
-    """Format the ``mcast check-change`` report as Markdown for a pull request comment.
+    """Format the ``mcast check-change`` report as Markdown for a pull request comment."""
+    return _markdown("check-change", f"Network change check: {report.status}", _markdown_lines(report))
 
-    Text from the input files appears only in indented code blocks.
-    """
-    lines, length = [], 0
-    for line in _markdown_lines(report):
+
+def format_rehearsal_markdown(rehearsal: Rehearsal) -> str:
+    """Format the verdict, the steps and the assumptions of a rehearsal as Markdown."""
+    body = _code(rehearsal.summary_lines(show_all=True))
+    return _markdown("rehearse", f"Rollout rehearsal: {rehearsal.status}", body)
+
+
+def _markdown(command: str, title: str, body: Iterable[str]) -> str:
+    """Return a command's Markdown report. ``body`` may quote the input only in indented code blocks."""
+    lines, length = [f"<!-- mcast {command} -->", f"### {title}"], 0
+    for line in body:
         length += len(line) + 1
         if length > _MAX_MARKDOWN:
-            lines += ["", "The report is truncated. Run `mcast check-change --all` to see all of it."]
+            lines += ["", f"The report is truncated. Run `mcast {command} --all` to see all of it."]
             break
         lines.append(line)
     return "\n".join(lines) + "\n"
 
 
 def _markdown_lines(report: ChangeReport) -> Iterator[str]:
-    yield MARKDOWN.mark
-    yield f"### Network change check: {report.status}"
     yield from _code([report.verdict])
     yield from _block("Responsible changes", map(describe_change, report.responsible))
     for section in report.sections:
@@ -82,15 +91,7 @@ def format_junit(report: ChangeReport) -> str:
     There is one test case for each section of the report, one for each configuration change that could not
     be evaluated, and one for the overall verdict.
     """
-
-    def case(name: str, state: str, reason: str = "", text: str = "", *, is_last: bool = False) -> RunResult:
-        assumptions = report.result.assumptions if is_last else ()
-        result = Result(
-            name=name, title="", backend="model", state=state, reason=reason, assumptions=assumptions
-        )
-        code = ExitCode.PASSED if state == "skipped" else ExitCode[state.upper()]
-        name = f"check-change::{name.replace('::', ': :')}"
-        return RunResult(name=name, exit_code=code, real_s=0.0, result=result, text=text)
+    case = partial(_case, "check-change")
 
     def network(section: ReportSection) -> RunResult:
         if not section.is_failed:
@@ -105,9 +106,44 @@ def format_junit(report: ChangeReport) -> str:
             for item in report.unverified
         ),
         *(case(location(item), "skipped", f"accepted: {item.reason}") for item in report.accepted),
-        case("result", report.status, report.verdict, is_last=True),
+        case("result", report.status, report.verdict, assumptions=report.result.assumptions),
     ]
     return junit(cases)
+
+
+def format_rehearsal_junit(rehearsal: Rehearsal) -> str:
+    """Format a rehearsal as JUnit XML, with a test case for each step and one for the verdict.
+
+    A step passes only if the whole rehearsal passes, because it may merely have been predicted.
+    """
+    case = partial(_case, "rehearse")
+    cases = []
+    for step in rehearsal.runbook.all_steps:
+        name = f"step {step.number}: {step.text}"
+        if rehearsal.exit_code is ExitCode.PASSED:
+            cases.append(case(name, "passed"))
+        elif step.result.harm:
+            cases.append(case(name, "failed", step.result.harm))
+        else:
+            cases.append(case(name, "skipped", f"the result of the rehearsal is {rehearsal.status}"))
+    text = "\n".join(rehearsal.summary_lines(show_all=True))
+    return junit([*cases, case("result", rehearsal.status, rehearsal.verdict, text, rehearsal.assumptions)])
+
+
+def _case(
+    command: str,
+    name: str,
+    state: str,
+    reason: str = "",
+    text: str = "",
+    assumptions: Sequence[Assumption] = (),
+) -> RunResult:
+    result = Result(
+        name=name, title="", backend="model", state=state, reason=reason, assumptions=tuple(assumptions)
+    )
+    code = ExitCode.PASSED if state == "skipped" else ExitCode[state.upper()]
+    name = f"{command}::{name.replace('::', ': :')}"
+    return RunResult(name=name, exit_code=code, real_s=0.0, result=result, text=text)
 
 
 def format_html(report: ChangeReport) -> str:

@@ -2,17 +2,30 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
-from typing import TypeVar
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Generic, TypeVar
 
 import click
 
+from multicast_harness._internal.cli.shared.options import (
+    all_option,
+    html_option,
+    json_option,
+    junit_option,
+    markdown_option,
+    quiet_option,
+    strict_option,
+)
 from multicast_harness._internal.cli.shared.site_options import site_options
 from multicast_harness._internal.errors import ArgumentError
+from multicast_harness._internal.output import Kind, check_output, write_output
 from multicast_harness._internal.site_options import FLAGS
 
 _F = TypeVar("_F", bound=Callable[..., object])
+_Result = TypeVar("_Result")
 _OPTIONS = (
     click.option(
         "--accept",
@@ -31,14 +44,43 @@ _OPTIONS = (
         is_flag=True,
         help="Accept a loss of redundancy, such as one of two corosync links, but not an outage.",
     ),
+    strict_option(),
+    all_option(help="List all unverified lines and assumptions."),
+    json_option(),
+    quiet_option(),
+    markdown_option(),
+    junit_option(),
+    html_option(),
 )
 
 
 def change_options(command: _F) -> _F:
-    """Add the site options, and the options for accepted findings."""
+    """Add the site options, and the options for accepted findings and for reports."""
     for option in reversed(_OPTIONS):
         command = option(command)
     return site_options("platform", "profile", "fencing", "flows", "ignore_needs")(command)
+
+
+@dataclass(frozen=True)
+class ReportFile(Generic[_Result]):
+    """A requested report file, with the option that names it and the function that formats it."""
+
+    option: str
+    path: Path
+    kind: Kind
+    format: Callable[[_Result], str]
+
+    def write(self, result: _Result) -> None:
+        """Write the report of a result. Raises HostError."""
+        write_output(self.path, self.format(result), self.kind, option=self.option)
+
+
+def check_reports(reports: Sequence[ReportFile[_Result]], inputs: Sequence[Path]) -> None:
+    """Raise UsageError or HostError unless all reports can be written."""
+    if len({report.path.resolve() for report in reports}) < len(reports):
+        raise click.UsageError("two reports have the same file name; give each report its own file")
+    for report in reports:
+        check_output(report.path, report.kind, inputs=inputs, option=report.option)
 
 
 def warn_of_unused_acceptances(unmatched: Iterable[str], unmatched_losses: Iterable[str]) -> None:

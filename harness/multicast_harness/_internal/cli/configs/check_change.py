@@ -4,32 +4,32 @@ from __future__ import annotations
 
 import json
 import sys
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
 
 from multicast_harness._internal.cli.configs.change_options import (
+    ReportFile,
     change_options,
+    check_reports,
     usage_errors,
     warn_of_unused_acceptances,
 )
 from multicast_harness._internal.cli.shared.assumption_options import alternatives_option
 from multicast_harness._internal.cli.shared.bundled import InputPath
 from multicast_harness._internal.cli.shared.prediction_options import PredictionOptions, prediction_options
-from multicast_harness._internal.cli.shared.progress import ProgressLine
+from multicast_harness._internal.cli.shared.progress import ProgressLine, announce
 from multicast_harness._internal.engine.runner.events import PhaseEntered
 from multicast_harness._internal.engine.runner.sensitivity import alternatives_limit
 from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.output import Kind, check_output, write_output
 from multicast_harness._internal.terminal import fit_terminal
 
 if TYPE_CHECKING:
     from multicast_harness._internal.workflows.change_check.report import ChangeReport
 
-_FILE = click.Path(dir_okay=False, path_type=Path)
 _HELP = """Check whether a configuration change makes any host lose traffic within its VLAN.
 
 OLD and NEW are single files, or folders or archives that contain the files of all devices. NEW can also be a
@@ -66,16 +66,6 @@ Exit codes:
 """
 
 
-@dataclass(frozen=True, slots=True)
-class _Output:
-    """A requested report file, with its format and the command-line option that specifies its path."""
-
-    option: str
-    path: Path
-    kind: Kind
-    format: Callable[[ChangeReport], str]
-
-
 @click.command(name="check-change", help=_HELP)
 @click.argument("old", type=InputPath(exists=True, path_type=Path))
 @click.argument("new", type=InputPath(exists=True, path_type=Path), required=False)
@@ -85,9 +75,13 @@ class _Output:
     multiple=True,
     help="Apply the commands in FILE to OLD, instead of reading NEW. Can be repeated.",
 )
-@click.option("--steps", is_flag=True, help="Also check the state after each command or commit.")
 @click.option(
+    "--each-step", "--steps", "steps", is_flag=True, help="Also check the state after each command or commit."
+)
+@click.option(
+    "--rollback-commands",
     "--rollback",
+    "rollback",
     metavar="[DEVICE=]FILE",
     multiple=True,
     help="Check that the commands in FILE undo the change. Can be repeated.",
@@ -101,14 +95,6 @@ class _Output:
     help="--lab tests unverified changes to collected hosts in replicas of the cluster. "
     "--no-lab does not even load changed firewall rules in a namespace.",
 )
-@click.option(
-    "--strict", is_flag=True, help="Exit with code 7 if a result passes but depends on assumptions."
-)
-@click.option("--all", "show_all", is_flag=True, help="List all unverified lines and assumptions.")
-@click.option("--json", "wants_json", is_flag=True, help="Print the result as JSON.")
-@click.option("--markdown", type=_FILE, help="Write the result as Markdown for a pull request.")
-@click.option("--junit", type=_FILE, help="Write the result as a JUnit file.")
-@click.option("--html", type=_FILE, help="Write the result as an HTML page.")
 @alternatives_option
 @prediction_options
 def command(  # noqa: PLR0913  one parameter for each option
@@ -141,7 +127,7 @@ def command(  # noqa: PLR0913  one parameter for each option
     """Compare the old and new configuration files, simulate the differences and print the result."""
     if new is None and not commands:
         raise click.UsageError("Missing argument 'NEW' or option '--commands'.")
-    click.echo("check-change: reading the configurations", err=True)
+    announce("check-change: reading the configurations")
     # This import takes most of a second, so it comes after the first progress message.
     from multicast_harness._internal.api.changes import check_change  # noqa: PLC0415
 
@@ -152,12 +138,8 @@ def command(  # noqa: PLR0913  one parameter for each option
         notices.note_missing_kernel(notices.REPLICA_LIMITS)
     progress = ProgressLine(sys.stderr, 1)
 
-    def announce(step: str) -> None:
+    def on_progress(step: str) -> None:
         progress.listen(PhaseEntered(key="check-change", phase=step, real_s=0.0))
-
-    def check_outputs(inputs: Sequence[Path]) -> None:
-        for output in outputs:
-            check_output(output.path, output.kind, inputs=inputs, option=output.option)
 
     try:
         with usage_errors(), predicting.campaign() as campaign:
@@ -181,8 +163,8 @@ def command(  # noqa: PLR0913  one parameter for each option
                 platform=platform or "",
                 alternatives=alternatives_limit(alternatives, strict=strict) if strict else alternatives or 0,
                 executor=campaign,
-                on_progress=announce,
-                on_inputs=check_outputs,
+                on_progress=on_progress,
+                on_inputs=partial(check_reports, outputs),
             )
     finally:
         progress.clear()
@@ -192,11 +174,11 @@ def command(  # noqa: PLR0913  one parameter for each option
     else:
         click.echo(fit_terminal("\n".join(report.lines(show_all=show_all))))
     for output in outputs:
-        write_output(output.path, output.format(report), output.kind, option=output.option)
+        output.write(report)
     return report.exit_code
 
 
-def _outputs(markdown: Path | None, junit: Path | None, html: Path | None) -> list[_Output]:
+def _outputs(markdown: Path | None, junit: Path | None, html: Path | None) -> list[ReportFile[ChangeReport]]:
     """Return the report files that the user requested with ``--markdown``, ``--junit`` and ``--html``."""
     if not (markdown or junit or html):
         return []
@@ -207,7 +189,4 @@ def _outputs(markdown: Path | None, junit: Path | None, html: Path | None) -> li
         ("--junit", junit, formats.JUNIT, formats.format_junit),
         ("--html", html, formats.HTML, formats.format_html),
     )
-    outputs = [_Output(option, path, kind, write) for option, path, kind, write in choices if path]
-    if len({output.path.resolve() for output in outputs}) < len(outputs):
-        raise click.UsageError("two reports have the same file name; give each report its own file")
-    return outputs
+    return [ReportFile(option, path, kind, write) for option, path, kind, write in choices if path]

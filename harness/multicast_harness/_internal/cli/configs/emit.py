@@ -6,7 +6,9 @@ import json
 
 import click
 
+from multicast_harness._internal.cli.shared.options import json_option
 from multicast_harness._internal.cli.shared.selection import variants
+from multicast_harness._internal.cli.shared.value_types import PlatformChoice
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.scenario.source import closest
@@ -34,8 +36,8 @@ Examples:
 @click.command(name="emit", help=_EXAMPLES)
 @click.argument("file", metavar="FILE[::VARIANT]")
 @click.option("--switch", "only", metavar="NAME", default="", help="Print the commands for this switch only.")
-@click.option("--platform", type=click.Choice(data.switches()), help="Use this platform's command syntax.")
-@click.option("--json", "wants_json", is_flag=True, help="Print the steps as JSON.")
+@click.option("--platform", type=PlatformChoice(data.switches), help="Use this platform's command syntax.")
+@json_option(help="Print the steps as JSON.")
 def command(file: str, only: str, platform: str | None, wants_json: bool) -> ExitCode:
     """Print the configuration commands for each variant."""
     chosen = variants((file,), ())

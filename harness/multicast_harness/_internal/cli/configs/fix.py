@@ -15,18 +15,22 @@ from multicast_harness._internal.api.fixing import find_fix, verify_fix
 from multicast_harness._internal.api.site_options import parse_site_options
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.cli.configs.fix_inputs import scenario_argument, without_temporary_path
-from multicast_harness._internal.cli.shared.assumption_options import (
-    all_assumptions_option,
-    alternatives_option,
+from multicast_harness._internal.cli.shared.assumption_options import alternatives_option
+from multicast_harness._internal.cli.shared.bundled import InputPath
+from multicast_harness._internal.cli.shared.kernel_option import kernel_option
+from multicast_harness._internal.cli.shared.options import (
+    all_option,
+    json_option,
+    quiet_option,
     strict_option,
 )
 from multicast_harness._internal.cli.shared.prediction_options import PredictionOptions, prediction_options
-from multicast_harness._internal.cli.shared.progress import ProgressLine
+from multicast_harness._internal.cli.shared.progress import ProgressLine, announce
 from multicast_harness._internal.cli.shared.results import most_severe
 from multicast_harness._internal.cli.shared.selection import check_backend, variants
 from multicast_harness._internal.cli.shared.site_options import site_options
+from multicast_harness._internal.cli.shared.value_types import Duration, PlatformChoice
 from multicast_harness._internal.cli.shared.write_fix_option import (
-    check_fix_folder,
     print_next_step,
     write_fix_folder,
     write_fix_option,
@@ -34,6 +38,7 @@ from multicast_harness._internal.cli.shared.write_fix_option import (
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.engine.runner.sensitivity import alternatives_limit
 from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.output import check_output_folder
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.reporting.text.assumptions import block, counted
 from multicast_harness._internal.scenario.loader import LoadedVariant
@@ -82,31 +87,39 @@ lab refutes the fix. It is 5 if --write-fix is given but no fix can be written.
 
 
 @click.command(name="fix", help=_EXAMPLES)
-@click.argument("files", metavar="FILE[::VARIANT] | CONFIGURATION...", nargs=-1, required=True)
+@click.argument(
+    "files",
+    type=InputPath(readable=False),
+    metavar="FILE[::VARIANT] | CONFIGURATION...",
+    nargs=-1,
+    required=True,
+)
 @site_options("vlan", "profile", "fencing")
 @click.option("--as", "other", metavar="VARIANT", help="Use this variant's expectations.")
 @click.option(
     "--within",
     "within_s",
-    type=click.FloatRange(1),
-    default=60,
+    type=Duration(minimum_s=1),
+    default="60s",
     show_default=True,
-    help="Time limit for the search, in seconds.",
+    help="Time limit for the search.",
 )
 @click.option("--no-lab", is_flag=True, help="Do not verify the fix in a lab.")
 @click.option(
     "--backend", help="Backend for the lab. Defaults to netns, or to virtual if namespaces cannot be created."
 )
+@kernel_option
 @click.option(
     "--platform",
-    type=click.Choice(data.switches()),
+    type=PlatformChoice(data.switches),
     help="Use this platform's command syntax for switches whose profile has no platform.",
 )
-@click.option("--json", "wants_json", is_flag=True, help="Print a JSON object, or a list of objects.")
+@json_option(help="Print a JSON object, or a list of objects.")
 @write_fix_option
-@strict_option
-@all_assumptions_option
+@strict_option()
+@all_option()
 @alternatives_option
+@quiet_option()
 @prediction_options
 def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     files: tuple[str, ...],
@@ -118,7 +131,7 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     predicting: PredictionOptions,
     wants_json: bool = False,
     strict: bool = False,
-    all_assumptions: bool = False,
+    show_all: bool = False,
     vlan: int | None = None,
     alternatives: int | None = None,
     profile: tuple[str, ...] = (),
@@ -133,9 +146,9 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     if fix_folder is not None:
         if len(chosen) != 1:
             raise click.UsageError("--write-fix needs a single variant; select it with FILE::VARIANT")
-        check_fix_folder(fix_folder, map(Path, files))
+        check_output_folder(fix_folder, inputs=map(Path, files), option="--write-fix")
     expect = variants((f"{chosen[0].file}::{other}",), ())[0] if other and chosen else None
-    output = _Output(is_silent=wants_json, all_assumptions=all_assumptions)
+    output = _Output(is_silent=wants_json, show_all=show_all)
     limit = alternatives_limit(alternatives, strict=strict)
     results = []
     for variant in chosen:
@@ -171,7 +184,7 @@ class _Output:
     """Prints the text report, unless JSON was requested."""
 
     is_silent: bool
-    all_assumptions: bool
+    show_all: bool
 
     def lines(self, lines: Iterable[str]) -> None:
         for line in () if self.is_silent else lines:
@@ -183,7 +196,7 @@ class _Output:
     def conclusion(self, text: str, assumptions: tuple[Assumption, ...]) -> None:
         """Print a conclusion, followed by the assumptions that the conclusion depends on."""
         heading = f"this conclusion depends on {counted(assumptions)}:"
-        below = block(assumptions, show_all=self.all_assumptions, heading=heading)
+        below = block(assumptions, show_all=self.show_all, heading=heading)
         self.sentences((text, *(f"    {line}" for line in below)))
 
 
@@ -236,7 +249,7 @@ def _search(
         if line is not None and not is_reported and time.monotonic() - began_s > _SLOW_SEARCH_S:
             line.clear()
             description = " and ".join(move.text for move in fix.moves)
-            click.echo(f"found a fix: {description}; evaluating the remaining candidates", err=True)
+            announce(f"found a fix: {description}; evaluating the remaining candidates")
         is_reported = True
 
     result = find_fix(

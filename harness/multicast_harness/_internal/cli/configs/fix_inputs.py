@@ -11,6 +11,7 @@ from pathlib import Path
 import click
 
 from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.output import write_output
 from multicast_harness._internal.scenario import source
@@ -61,7 +62,9 @@ def without_temporary_path(assumption: Assumption) -> Assumption:
 def _is_scenario(name: str) -> bool:
     path = Path(name)
     if path.is_dir():
-        return any(path.rglob(f"*{SUFFIX}"))
+        # An audit of the current folder leaves its scenarios there, with the run folders.
+        found = (file.relative_to(path) for file in path.rglob(f"*{SUFFIX}"))
+        return any(DEFAULT_PARENT.name not in file.parts for file in found)
     if name.endswith(SUFFIX) or (name != "-" and not path.is_file()):
         return True
     try:

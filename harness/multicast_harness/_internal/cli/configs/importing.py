@@ -14,6 +14,13 @@ import click
 from multicast_harness._internal.api.importing import draft_network, imported_text, read_inputs, valid_network
 from multicast_harness._internal.api.site_options import parse_site_options
 from multicast_harness._internal.assumptions import MAX_SHOWN, summarize
+from multicast_harness._internal.cli.shared.bundled import InputPath
+from multicast_harness._internal.cli.shared.options import (
+    all_option,
+    json_option,
+    output_option,
+    quiet_option,
+)
 from multicast_harness._internal.cli.shared.site_options import site_options
 from multicast_harness._internal.errors import ExitCode, Problem, ScenarioError
 from multicast_harness._internal.files import is_stream
@@ -94,10 +101,8 @@ Examples:
 
 
 @click.command(name="import", help=_EXAMPLES)
-@click.argument("files", metavar="FILE...", nargs=-1, required=True)
-@click.option(
-    "-o", "output", type=click.Path(dir_okay=False, path_type=Path), help="Write the output to this file."
-)
+@click.argument("files", type=InputPath(readable=False), metavar="FILE...", nargs=-1, required=True)
+@output_option("--write-scenario", help="Write the output to this file.")
 @site_options("vlan", "platform", "profile", "fencing")
 @click.option(
     "--lines",
@@ -105,12 +110,15 @@ Examples:
     type=click.Choice(list(_LINE_STATUSES)),
     help="List the input lines that have this status.",
 )
-@click.option("--json", "wants_json", is_flag=True, help="Print the parsed device configurations as JSON.")
+@json_option(help="Print the parsed device configurations as JSON.")
+@all_option()
+@quiet_option()
 def command(
     files: tuple[str, ...],
     output: Path | None,
     fate: str | None,
     wants_json: bool,
+    show_all: bool,
     **site: Any,
 ) -> ExitCode:
     """Parse the files, then write a scenario or list the parsed contents."""
@@ -126,6 +134,7 @@ def command(
                 param_hint="FILE",
             )
         files = tuple(names)
+    limit = None if show_all else MAX_SHOWN
     found = _read_inputs(files, parse_site_options(**site))
     if output is not None:
         names = [member.name for member in found.given]
@@ -140,12 +149,13 @@ def command(
                     f"{configuration.ledger.source}:{number}: {text}" + (f"  ({note})" if note else "")
                 )
     elif found.devices:
-        _write(found, output)
-    _report_unused(found, files, has_scenario=bool(found.devices) and not wants_json and fate is None)
+        _write(found, output, limit)
+    has_scenario = bool(found.devices) and not wants_json and fate is None
+    _report_unused(found, files, limit, has_scenario=has_scenario)
     return ExitCode.BAD_INPUT if found.unknown or not found.devices else ExitCode.PASSED
 
 
-def _report_unused(found: Site, files: tuple[str, ...], *, has_scenario: bool) -> None:
+def _report_unused(found: Site, files: tuple[str, ...], limit: int | None, *, has_scenario: bool) -> None:
     """Print the files that were not imported to standard error."""
     used = {name or STDIN for name, _ in found.selection.state_lines}
     pasted = [file.name for file in found.with_status(FileStatus.OUTPUT) if file.name not in used]
@@ -158,7 +168,7 @@ def _report_unused(found: Site, files: tuple[str, ...], *, has_scenario: bool) -
             f"{file.name}: {file.problem if file.status is FileStatus.UNSUPPORTED else general}", err=True
         )
     if not has_scenario:  # A scenario lists these assumptions itself.
-        for line in summarize(found.assumptions):
+        for line in summarize(found.assumptions, limit=limit):
             click.echo(line, err=True)
     if not (found.devices or found.unknown or pasted):
         click.echo(f"{', '.join(files)}: no configuration was found", err=True)
@@ -199,7 +209,7 @@ def _is_earlier_output(name: str, output: Path) -> bool:
     return isinstance(tree, source.Mapping) and tree.get("scenario") is not None
 
 
-def _write(found: Site, output: Path | None) -> None:
+def _write(found: Site, output: Path | None, limit: int | None) -> None:
     """Print a new scenario, write it, or update an existing one. Raises HostError and ScenarioError."""
     before, mark = _existing(output)
     valid = valid_network(found, Path() if output is None or is_stream(output) else output.parent, before)
@@ -218,7 +228,7 @@ def _write(found: Site, output: Path | None) -> None:
     if not is_stream(output):
         text = with_origin(text, found.checksums, output.parent, found.options.platform)
     write_output(output, mark + text.encode(_BYTE_ORDER_MARKS.get(mark, "utf-8")), option="-o")
-    if assumptions := list(summarize(_assumptions_in(text))):
+    if assumptions := list(summarize(_assumptions_in(text), limit=limit)):
         notes += [f"assumptions (listed at the end of {output}):", *(f"  {line}" for line in assumptions)]
     for line in (*counts, *notes, f"{output}: {status}; next step: mcast predict {shlex.quote(str(output))}"):
         click.echo(line, err=is_stream(output))

@@ -11,20 +11,27 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from multicast_harness._internal.cli.configs.change_options import (
+    ReportFile,
     change_options,
+    check_reports,
     usage_errors,
     warn_of_unused_acceptances,
 )
 from multicast_harness._internal.cli.shared.bundled import InputPath
-from multicast_harness._internal.cli.shared.progress import ProgressLine
+from multicast_harness._internal.cli.shared.options import (
+    OUTPUT_FOLDER,
+    report_unwritten,
+    write_scenario_option,
+)
+from multicast_harness._internal.cli.shared.progress import ProgressLine, announce
+from multicast_harness._internal.cli.shared.value_types import Duration
 from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.output import check_output, check_output_folder, write_output
+from multicast_harness._internal.output import check_output_folder
 from multicast_harness._internal.terminal import terminal_width
 
 if TYPE_CHECKING:
     from multicast_harness._internal.workflows.rehearsal.result import Rehearsal
 
-_FILE = click.Path(dir_okay=False, path_type=Path)
 _HELP = """Rehearse a rollout in a replica of the site, and find an order in which the cluster stays healthy.
 
 OLD and NEW are folders or archives with corosync.conf and the files of the nodes and switches. The command
@@ -49,14 +56,16 @@ Examples:
   mcast rehearse running/ --commands ticket.txt
   mcast rehearse running/ planned/ --steps steps.txt --rollback
   mcast rehearse running/ --step "restart sw1" --step "restart sw2"
-  mcast rehearse running/ planned/ --html runbook.html --scenario rollout.scenario.yaml
+  mcast rehearse running/ planned/ --html runbook.html --write-scenario rollout.scenario.yaml
+  mcast rehearse running/ planned/ --markdown comment.md --junit report.xml
 
 \b
 Exit codes:
   0  passed: quorum holds, no node is fenced, and the end state meets all needs
   1  failed: your order is not safe, no safe order was found, or the end state is faulty
   6  the report is only a prediction, because this host cannot run the replica
-  7  unverified: a step or a change could not be applied in the replica
+  7  unverified: a step or a change could not be applied in the replica,
+     or --no-lab is set, or --strict is set and an assumption remains
 """
 
 
@@ -70,12 +79,20 @@ Exit codes:
     help="Rehearse the switch commands in FILE in their order, instead of reading NEW. Can be repeated.",
 )
 @click.option(
+    "--steps-file",
     "--steps",
+    "steps",
     type=click.Path(exists=True, dir_okay=False, path_type=Path),
     help="Rehearse the steps in this file, one per line, instead of searching for an order.",
 )
 @click.option("--step", metavar="STEP", multiple=True, help="Rehearse this step. Can be repeated.")
-@click.option("--rollback", is_flag=True, help="Also rehearse the way back from each step.")
+@click.option(
+    "--each-rollback",
+    "--rollback",
+    "rollback",
+    is_flag=True,
+    help="Also rehearse the way back from each step.",
+)
 @change_options
 @click.option(
     "--no-lab", is_flag=True, help="Only predict the steps with the model. This never exits with 0."
@@ -83,27 +100,25 @@ Exit codes:
 @click.option(
     "--lab-within",
     "lab_within_s",
-    type=click.FloatRange(min=0),
-    show_default="1800",
-    metavar="SECONDS",
+    type=Duration(),
+    show_default="30m",
     help="Time for all runs of the replica.",
 )
-@click.option("--all", "show_all", is_flag=True, help="List all assumptions.")
-@click.option("--json", "wants_json", is_flag=True, help="Print the result as JSON.")
-@click.option("--html", type=_FILE, help="Write the runbook as an HTML page with a timeline.")
 @click.option(
     "--write-steps",
     "steps_folder",
-    type=click.Path(file_okay=False, path_type=Path),
+    type=OUTPUT_FOLDER,
     metavar="DIR",
     help="Write the commands and files of a safe procedure, with a subfolder for each step.",
 )
-@click.option("--scenario", type=_FILE, help="Save the rehearsal as a scenario, which pytest can run.")
+@write_scenario_option(help="Save the rehearsal as a scenario, which pytest can run.")
 def command(
     *,
     no_lab: bool,
     show_all: bool,
     wants_json: bool,
+    markdown: Path | None,
+    junit: Path | None,
     html: Path | None,
     scenario: Path | None,
     steps_folder: Path | None,
@@ -112,22 +127,21 @@ def command(
     """Rehearse the rollout, and print or write its runbook."""
     if options["new"] is None and not (options["commands"] or options["steps"] or options["step"]):
         raise click.UsageError("Missing argument 'NEW', or option '--commands', '--steps' or '--step'.")
-    click.echo("rehearse: reading the configurations", err=True)
+    announce("rehearse: reading the configurations")
     # These imports take most of a second, so they come after the first progress message.
     from multicast_harness._internal.api.rehearsing import rehearse  # noqa: PLC0415
     from multicast_harness._internal.cli.shared import notices  # noqa: PLC0415
-    from multicast_harness._internal.reporting.html.target import PAGE  # noqa: PLC0415
     from multicast_harness._internal.scenario.loader import SUFFIX  # noqa: PLC0415
-    from multicast_harness._internal.workflows.rehearsal.page import format_page  # noqa: PLC0415
-    from multicast_harness._internal.workflows.rehearsal.result import SCENARIO  # noqa: PLC0415
+    from multicast_harness._internal.workflows.rehearsal.result import SCENARIO, Rehearsal  # noqa: PLC0415
 
     if scenario is not None and not scenario.name.endswith(SUFFIX):
         raise click.BadParameter(f"the name must end in {SUFFIX}", param_hint="--scenario")
 
+    reports = _reports(markdown, junit, html)
+    scenarios = [ReportFile("--scenario", scenario, SCENARIO, Rehearsal.scenario_text)] if scenario else []
+
     def check_outputs(inputs: Sequence[Path]) -> None:
-        for option, path, kind in (("--html", html, PAGE), ("--scenario", scenario, SCENARIO)):
-            if path is not None:
-                check_output(path, kind, inputs=inputs, option=option)
+        check_reports([*reports, *scenarios], inputs)
         if steps_folder is not None:
             check_output_folder(steps_folder, inputs=inputs, option="--write-steps")
 
@@ -139,10 +153,18 @@ def command(
         notices.show_preliminary((*predicted.preliminary_lines(), *remarks))
         notices.note_missing_kernel(notices.REPLICA_LIMITS)
 
-    def print_result(result: Rehearsal) -> None:
+    def report(result: Rehearsal) -> None:
+        """Print and write a result. An incomplete one also replaces the reports of an earlier run."""
         progress.clear()
         warn_of_unused_acceptances(result.unmatched, result.end_state.unmatched_losses)
         _print(result, wants_json=wants_json, show_all=show_all)
+        for file in reports:
+            file.write(result)
+
+    def on_incomplete(result: Rehearsal) -> None:
+        report(result)
+        _report_incomplete(scenario, "scenario")
+        _report_incomplete(steps_folder, "runbook")
 
     try:
         with usage_errors():
@@ -152,23 +174,41 @@ def command(
                 on_progress=progress.set_activity,
                 on_inputs=check_outputs,
                 on_preliminary=on_preliminary,
-                on_incomplete=print_result,
+                on_incomplete=on_incomplete,
             )
     finally:
         progress.clear()
-    print_result(result)
-    if html is not None:
-        write_output(html, format_page(result), PAGE, option="--html")
-    if scenario is not None:
-        write_output(scenario, result.scenario_text(), SCENARIO, option="--scenario")
+    report(result)
+    for file in scenarios:
+        file.write(result)
     if steps_folder is not None:
         _write_steps(result, steps_folder)
     return result.exit_code
 
 
+def _reports(markdown: Path | None, junit: Path | None, html: Path | None) -> list[ReportFile[Rehearsal]]:
+    """Return the report files that the user requested with ``--markdown``, ``--junit`` and ``--html``."""
+    if not (markdown or junit or html):
+        return []
+    from multicast_harness._internal.cli.configs import change_formats as formats  # noqa: PLC0415  slow to import
+    from multicast_harness._internal.workflows.rehearsal.page import format_page  # noqa: PLC0415
+
+    choices = (
+        ("--markdown", markdown, formats.MARKDOWN, formats.format_rehearsal_markdown),
+        ("--junit", junit, formats.JUNIT, formats.format_rehearsal_junit),
+        ("--html", html, formats.HTML, format_page),
+    )
+    return [ReportFile(option, path, kind, write) for option, path, kind, write in choices if path]
+
+
+def _report_incomplete(path: Path | None, content: str) -> None:
+    if path is not None:
+        report_unwritten(path, content, "the rehearsal is incomplete")
+
+
 def _write_steps(result: Rehearsal, folder: Path) -> None:
     if result.safe_runbook is None:
-        click.echo(f"rehearse: {folder} was not written, because no procedure is safe", err=True)
+        report_unwritten(folder, "runbook", "no procedure is safe")
     else:
         result.write_steps(folder)
 

@@ -19,16 +19,24 @@ from multicast_harness._internal.cli.shared.notices import (
     note_missing_kernel,
     show_preliminary,
 )
+from multicast_harness._internal.cli.shared.options import (
+    all_option,
+    html_option,
+    json_option,
+    quiet_option,
+    report_unwritten,
+    write_scenario_option,
+)
 from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.cli.shared.site_options import diagnosed_flow_option, site_options
+from multicast_harness._internal.cli.shared.value_types import Duration
 from multicast_harness._internal.cli.shared.write_fix_option import (
-    check_fix_folder,
     print_next_step,
     write_fix_folder,
     write_fix_option,
 )
 from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.output import check_output, is_same_file, write_output
+from multicast_harness._internal.output import check_output, check_output_folder, is_same_file, write_output
 from multicast_harness._internal.reporting.html import target
 from multicast_harness._internal.reporting.text.case import case_lines
 from multicast_harness._internal.scenario.loader import SUFFIX
@@ -49,61 +57,56 @@ A BUNDLE is an archive of mcast collect, a sosreport, a pvereport, a folder, a t
 capture, or any file that mcast read accepts. Use "-" to read standard input.
 
 The exit code is 0 if no fault was found, 1 if a cause matches, and 4 if nothing was recognised. It is 7
-(unverified) if no cause matches but some input is unexplained or unreadable. If --scenario or --write-fix is
-given but its output cannot be written, the exit code is 5.
+(unverified) if no cause matches but some input is unexplained or unreadable. It is 5 instead of 0, 1 or 7 if
+--write-fix or --write-scenario has nothing to write, even if the other output is written.
 
 \b
 Examples:
   mcast diagnose mcast-*.tar.gz switches/
   mcast diagnose mcast-*.tar.gz switches/ --html case.html
   mcast diagnose mcast-*.tar.gz switches/ --write-fix planned
-  mcast diagnose site.zip --scenario tests/site.scenario.yaml
+  mcast diagnose site.zip --write-scenario tests/site.scenario.yaml
   mcast diagnose site.zip --json | jq -r '.causes[0].key'
 """
-_FILE = click.Path(path_type=Path)
 
 
 @click.command(name="diagnose", help=_HELP)
 @click.argument("files", type=InputPath(readable=False), metavar="BUNDLE...", nargs=-1, required=True)
 @diagnosed_flow_option(has_needs=True)
 @site_options("platform", "vlan", "profile", "fencing", "ignore_needs")
-@click.option("--html", "page", type=_FILE, metavar="FILE", help="Write the case as a single HTML file.")
-@click.option(
-    "--scenario",
-    type=_FILE,
-    metavar="FILE",
-    help="Write a scenario with the fault and the fix as variants, for a verified fix or a hypothesis.",
+@html_option()
+@write_scenario_option(
+    help="Write a scenario with the fault and the fix as variants, for a verified fix or a hypothesis."
 )
 @write_fix_option
 @click.option(
     "--within",
     "within_s",
-    type=click.FloatRange(min=0),
-    default=DEFAULT_WITHIN_S,
+    type=Duration(),
+    default=f"{DEFAULT_WITHIN_S:g}s",
     show_default=True,
-    metavar="SECONDS",
     help="Processor time for the predictions and the search for a fix. The replay of a past incident "
     "may use 24 times as much. 0 skips the model.",
 )
 @click.option(
     "--lab-within",
     "lab_within_s",
-    type=click.FloatRange(min=0),
-    show_default="300, or 1200 without virtual time",
-    metavar="SECONDS",
+    type=Duration(),
+    show_default="5m, or 20m without virtual time",
     help="Time for the experiments on a replica. The report then contains the findings so far.",
 )
 @click.option("--no-lab", is_flag=True, help="Do not restore the site in a replica.")
-@click.option("--json", "wants_json", is_flag=True, help="Print the result as JSON.")
-@click.option("--all", "wants_all", is_flag=True, help="List all causes, events, assumptions and facts.")
+@json_option()
+@all_option(help="List all causes, events, assumptions and facts.")
+@quiet_option()
 def command(  # noqa: PLR0913  one parameter per option
     *,
     files: tuple[str, ...],
-    page: Path | None,
+    html: Path | None,
     scenario: Path | None,
     within_s: float,
     wants_json: bool,
-    wants_all: bool,
+    show_all: bool,
     no_lab: bool = False,
     lab_within_s: float | None = None,
     fix_folder: Path | None = None,
@@ -111,9 +114,9 @@ def command(  # noqa: PLR0913  one parameter per option
 ) -> ExitCode:
     """Diagnose the inputs, print the diagnosis, and write the requested files."""
     inputs = [Path(name) for name in files]
-    _check_outputs(page, scenario, inputs)
+    _check_outputs(html, scenario, inputs)
     if fix_folder is not None:
-        check_fix_folder(fix_folder, inputs)
+        check_output_folder(fix_folder, inputs=inputs, option="--write-fix")
     gc.enable()  # parsing and simulation need the garbage collector
     progress = ProgressLine(sys.stderr, 1)
 
@@ -138,37 +141,37 @@ def command(  # noqa: PLR0913  one parameter per option
         )
     except CaseInterrupt as interrupt:
         progress.clear()
-        _print(interrupt.case, wants_json=wants_json, wants_all=wants_all)
+        _print(interrupt.case, wants_json=wants_json, show_all=show_all)
         raise
     finally:
         progress.clear()
     is_missing = False
     if fix_folder is None:
-        _print(case, wants_json=wants_json, wants_all=wants_all)
+        _print(case, wants_json=wants_json, show_all=show_all)
     else:
-        is_missing = not _print_and_write_fix(case, fix_folder, wants_json=wants_json, wants_all=wants_all)
+        is_missing = not _print_and_write_fix(case, fix_folder, wants_json=wants_json, show_all=show_all)
     report_unrecognised(case.exit_code)
-    if page is not None and case.exit_code is not ExitCode.BAD_INPUT:
-        target.write(case.as_html(), page, inputs=inputs, option="--html")
-        click.echo(f"wrote {page}", err=True)
+    if html is not None and case.exit_code is not ExitCode.BAD_INPUT:
+        target.write(case.as_html(), html, inputs=inputs, option="--html")
+        click.echo(f"wrote {html}", err=True)
     is_missing |= scenario is not None and not _write_scenario(case, scenario, inputs)
     return ExitCode.NOTHING if is_missing and case.exit_code is not ExitCode.BAD_INPUT else case.exit_code
 
 
-def _print(case: Case, *, wants_json: bool, wants_all: bool) -> None:
+def _print(case: Case, *, wants_json: bool, show_all: bool) -> None:
     if wants_json:
         click.echo(json.dumps(case.as_data(), indent=2))
         return
-    click.echo("\n".join(case_lines(case.report, painter(), wants_all=wants_all)))
-    if wants_all:
+    click.echo("\n".join(case_lines(case.report, painter(), wants_all=show_all)))
+    if show_all:
         click.echo("\n".join(("", *file_lines(case.reading, wants_all=True))))
 
 
-def _print_and_write_fix(case: Case, folder: Path, *, wants_json: bool, wants_all: bool) -> bool:
+def _print_and_write_fix(case: Case, folder: Path, *, wants_json: bool, show_all: bool) -> bool:
     """Print the diagnosis, even if the fix cannot be written. Return whether the fix was written."""
     if not wants_json:
         requested = replace(case, report=replace(case.report, is_fix_requested=True))
-        _print(requested, wants_json=False, wants_all=wants_all)
+        _print(requested, wants_json=False, show_all=show_all)
     written = None
     try:
         written = write_fix_folder(case.change, folder)
@@ -181,15 +184,15 @@ def _print_and_write_fix(case: Case, folder: Path, *, wants_json: bool, wants_al
     return written is not None
 
 
-def _check_outputs(page: Path | None, scenario: Path | None, inputs: list[Path]) -> None:
-    if page is not None:
-        target.check(page, inputs=inputs, option="--html")
+def _check_outputs(html: Path | None, scenario: Path | None, inputs: list[Path]) -> None:
+    if html is not None:
+        target.check(html, inputs=inputs, option="--html")
     if scenario is None:
         return
     if not scenario.name.endswith(SUFFIX):
         message = f"pytest collects only files whose names end in {SUFFIX}; use a name such as case{SUFFIX}"
         raise click.BadParameter(message, param_hint="--scenario")
-    if page is not None and (page.absolute() == scenario.absolute() or is_same_file(page, scenario)):
+    if html is not None and (html.absolute() == scenario.absolute() or is_same_file(html, scenario)):
         raise click.BadParameter("--html names the same file; choose another name", param_hint="--scenario")
     check_output(scenario, SCENARIO, inputs=inputs, option="--scenario")
 
@@ -199,8 +202,7 @@ def _write_scenario(case: Case, path: Path, inputs: list[Path]) -> bool:
     try:
         text = case.as_scenario()
     except NoScenarioError as error:
-        stale = "; the existing file is unchanged" if path.exists() else ""
-        click.echo(f"{path} was not written{stale}: {error}", err=True)
+        report_unwritten(path, "scenario", error)
         return False
     write_output(path, text, SCENARIO, inputs=inputs, option="--scenario")
     click.echo(f"wrote {path}", err=True)

@@ -14,6 +14,8 @@ from dataclasses import replace
 import click
 
 from multicast_harness._internal.assumptions import MAX_SHOWN, Assumption, summarize
+from multicast_harness._internal.cli.shared.bundled import InputPath
+from multicast_harness._internal.cli.shared.options import all_option, json_option, quiet_option
 from multicast_harness._internal.cli.shared.site_options import diagnosed_flow_option
 from multicast_harness._internal.diagnostics.diagnosis import Cause, Evidence
 from multicast_harness._internal.diagnostics.diagnosis.facts import Members
@@ -64,12 +66,13 @@ Examples:
 
 
 @click.command(name="read", help=_EXAMPLES)
-@click.argument("files", metavar="FILE...", nargs=-1, required=True)
+@click.argument("files", type=InputPath(readable=False), metavar="FILE...", nargs=-1, required=True)
 @diagnosed_flow_option(has_needs=False)
-@click.option("--json", "wants_json", is_flag=True, help="Print the result as JSON.")
-@click.option("--all", "wants_all", is_flag=True, help="List all facts, causes and unexplained lines.")
+@json_option()
+@all_option(help="List all facts, causes and unexplained lines.")
+@quiet_option()
 def command(
-    files: tuple[str, ...], wants_json: bool, wants_all: bool, flows: tuple[str, ...] = ()
+    files: tuple[str, ...], wants_json: bool, show_all: bool, flows: tuple[str, ...] = ()
 ) -> ExitCode:
     """Parse the input files, and print the facts that they contain and the probable causes of the fault."""
     specified = tuple(map(parse_flow, flows))
@@ -80,7 +83,7 @@ def command(
     if wants_json:
         click.echo(json.dumps(result.as_data(), indent=2))
     else:
-        for line in _lines(result, wants_all=wants_all):
+        for line in _lines(result, wants_all=show_all):
             click.echo(line)
     report_unrecognised(result.exit_code)
     return result.exit_code

@@ -9,7 +9,10 @@ import click
 
 from multicast_harness._internal.analysis.explanation import lines
 from multicast_harness._internal.api.explaining import explain_run
+from multicast_harness._internal.cli.shared.kernel_option import kernel_option
+from multicast_harness._internal.cli.shared.options import json_option
 from multicast_harness._internal.cli.shared.selection import Overrides, plans, split, variants
+from multicast_harness._internal.cli.shared.value_types import Duration
 from multicast_harness._internal.engine.runner import backends, plan_file
 from multicast_harness._internal.engine.runner.folder import PLAN, check_folder
 from multicast_harness._internal.errors import ArgumentError, ExitCode
@@ -42,19 +45,20 @@ Examples:
 @click.option("--group", metavar="ADDRESS", help="The multicast group. Required only if there are several.")
 @click.option("--stream", metavar="NAME", help="Name of the stream or probe tool in the scenario.")
 @click.option("--unicast", is_flag=True, help="Explain the unicast datagrams of a mesh or a probe tool.")
-@click.option("--at", metavar="TIME", help="Time to explain, such as 300s. Defaults to the end of the run.")
+@click.option("--at", type=Duration(), help="Time to explain, such as 300s. Defaults to the end of the run.")
 @click.option(
     "--backend",
     default=backends.MODEL,
     show_default=True,
-    help="Backend that runs the scenario: model or netns.",
+    help="Backend that runs the scenario.",
 )
+@kernel_option
 @click.option("--seed", type=int, help="Override the scenario's random seed.")
 @click.option(
     "--run", "folder", type=click.Path(exists=True, file_okay=False, path_type=Path),
     help="Explain the run in this folder.",
 )  # fmt: skip
-@click.option("--json", "wants_json", is_flag=True, help="Print the result as JSON.")
+@json_option()
 def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     file: str | None,
     sender: str,
@@ -62,7 +66,7 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     group: str | None,
     stream: str | None,
     unicast: bool,
-    at: str | None,
+    at: float | None,
     backend: str,
     seed: int | None,
     folder: Path | None,

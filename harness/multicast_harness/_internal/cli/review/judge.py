@@ -8,7 +8,7 @@ from pathlib import Path
 import click
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.cli.shared.assumption_options import all_assumptions_option
+from multicast_harness._internal.cli.shared.options import all_option, json_option, strict_option
 from multicast_harness._internal.cli.shared.results import Results
 from multicast_harness._internal.cli.shared.selection import variants
 from multicast_harness._internal.engine.runner import plan_file
@@ -29,7 +29,7 @@ scenario distinguishes a fault from its fix: a run of either variant must fail t
 Examples:
   mcast judge .harness/lost-as-shipped-netns-1
   mcast judge .harness/lost-querier-on-netns-1 --as as-shipped
-  mcast judge RUN --scenario edited.scenario.yaml
+  mcast judge RUN --expectations edited.scenario.yaml
 """
 
 
@@ -37,21 +37,24 @@ Examples:
 @click.argument("run", metavar="RUN", type=click.Path(exists=True, file_okay=False, path_type=Path))
 @click.option("--as", "other", metavar="VARIANT", help="Evaluate against this variant's expectations.")
 @click.option(
+    "--expectations",
     "--scenario",
+    "scenario",
     type=click.Path(exists=True, dir_okay=False, path_type=Path),
     help="Read the expectations from this file instead of the scenario file that was run.",
 )
-@click.option("--json", "wants_json", is_flag=True, help="Print the result as JSON.")
-@all_assumptions_option
+@json_option()
+@strict_option()
+@all_option()
 def command(
-    run: Path, other: str | None, scenario: Path | None, wants_json: bool, all_assumptions: bool = False
+    run: Path, other: str | None, scenario: Path | None, wants_json: bool, strict: bool, show_all: bool
 ) -> ExitCode:
     """Evaluate a run folder."""
     check_folder(run)
     plan = plan_file.load(run / PLAN)
     if other or scenario:
         plan = _other_expectations(plan, run, other or plan.variant, scenario)
-    results = Results(wants_json=wants_json, quiet=False, all_assumptions=all_assumptions)
+    results = Results(wants_json=wants_json, quiet=False, strict=strict, all_assumptions=show_all)
     results.add(evaluate_folder(plan, run).outcome)
     return results.finish()
 

@@ -13,6 +13,13 @@ from typing import Any
 import click
 
 from multicast_harness._internal.cli.shared.inputs import beside, run_inputs
+from multicast_harness._internal.cli.shared.options import (
+    all_option,
+    json_option,
+    junit_option,
+    output_option,
+    strict_option,
+)
 from multicast_harness._internal.cli.shared.results import format_counts, most_severe
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.output import is_same_file
@@ -53,28 +60,22 @@ Examples:
     required=True,
     type=click.Path(exists=True, file_okay=False, path_type=Path),
 )
-@click.option(
-    "-o", "--output", type=click.Path(dir_okay=False, path_type=Path), metavar="FILE",
-    help="HTML report to write. Defaults to report.html in DIR.",
-)  # fmt: skip
-@click.option(
-    "--junit", "xml", type=click.Path(dir_okay=False, path_type=Path), metavar="FILE",
-    help="JUnit file to write. Defaults to junit.xml in DIR.",
-)  # fmt: skip
+@output_option(help="HTML report to write. Defaults to report.html in DIR.")
+@junit_option("xml", help="JUnit file to write. Defaults to junit.xml in DIR.")
 @click.option(
     "--durations", "durations_file", type=click.Path(dir_okay=False, path_type=Path), metavar="FILE",
     help="Record the duration of each run in this file, for use with --durations in later sharded runs.",
 )  # fmt: skip
-@click.option(
-    "--strict", is_flag=True, help="Exit with code 7 if a scenario was skipped or depends on assumptions."
-)
-@click.option("--json", "wants_json", is_flag=True, help="Print the merged results as one JSON object.")
+@strict_option(help="Exit with code 7 if a scenario was skipped or depends on assumptions.")
+@all_option()
+@json_option(help="Print the merged results as one JSON object.")
 def command(
     folders: tuple[Path, ...],
     output: Path | None,
     xml: Path | None,
     durations_file: Path | None,
     strict: bool = False,
+    show_all: bool = False,
     wants_json: bool = False,
 ) -> ExitCode:
     """Merge the shard results in the given folders."""
@@ -103,7 +104,7 @@ def command(
     if wants_json:
         click.echo(json.dumps(_as_data(merged, code) | {"report": str(page), "junit": str(xml)}, indent=2))
     else:
-        _print_results(merged)
+        _print_results(merged, show_all=show_all)
     _print_summary(merged, len(found.unusable))
     if not wants_json:
         click.echo(f"{page}\n{xml}")
@@ -187,12 +188,14 @@ def _for_page(run: RunResult) -> Run:
     return Run(result=result, folder=run.folder if is_decided or result.is_test else None)
 
 
-def _print_results(merged: MergedResults) -> None:
+def _print_results(merged: MergedResults, *, show_all: bool) -> None:
     """Print one line for each run that did not pass, and a summary of the assumptions."""
     for run in merged.made:
         if run.state != "passed":
             click.echo(f"{run.name}{run.suffix}  {run.state.upper()}: {run.result.reason}")
-    for line in overview({run.name + run.suffix: run.result.assumptions for run in merged.made}):
+    for line in overview(
+        {run.name + run.suffix: run.result.assumptions for run in merged.made}, show_all=show_all
+    ):
         click.echo(line)
 
 

@@ -13,6 +13,7 @@ import click
 from multicast_harness._internal.analysis.observations.record import read
 from multicast_harness._internal.analysis.verdicts.judge import judge
 from multicast_harness._internal.api.inspecting import inspector_for
+from multicast_harness._internal.cli.shared.kernel_option import kernel_option
 from multicast_harness._internal.cli.shared.results import Results
 from multicast_harness._internal.cli.shared.selection import Overrides, plans, variants, warn
 from multicast_harness._internal.engine.runner import backends, plan_file
@@ -56,6 +57,7 @@ Examples:
 @click.option(
     "--backend", default=backends.DEFAULT, show_default=True, help="Backend that runs the scenario."
 )
+@kernel_option
 @click.option("--seed", type=int, help="Override the scenario's random seed.")
 @click.option(
     "--speed", type=click.FloatRange(1, 1000), help="Override the scenario's time compression factor."

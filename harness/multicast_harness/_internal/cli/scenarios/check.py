@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import json
 import shlex
 from collections.abc import Iterator, Mapping
+from dataclasses import asdict
 from pathlib import Path
 
 import click
 
-from multicast_harness._internal.cli.shared.assumption_options import all_assumptions_option
+from multicast_harness._internal.cli.shared.options import all_option, is_quiet, json_option, quiet_option
 from multicast_harness._internal.cli.shared.selection import find_scenario_files, warn
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.limit_locations import check_supported
@@ -48,32 +50,47 @@ Examples:
 @click.option(
     "--backend", default=backends.DEFAULT, show_default=True, help="Check against this backend's limits."
 )
-@click.option("-q", "--quiet", is_flag=True, help="Show only errors.")
-@all_assumptions_option
-def command(paths: tuple[Path, ...], backend: str, quiet: bool, all_assumptions: bool = False) -> ExitCode:
+@json_option(help="Print the valid files and the errors as a JSON object.")
+@quiet_option(help="Show only errors.")
+@all_option()
+def command(paths: tuple[Path, ...], backend: str, wants_json: bool, show_all: bool) -> ExitCode:
     """Validate the given scenario files and the scenario files in the given folders."""
     problems: list[Problem] = []
     found = [file for path in paths for file in find_scenario_files(path)]
     used: dict[str, tuple[Profile, list[Path]]] = {}
+    valid = []
     for file in found:
         try:
             plans = _plans(file, backend)
         except ScenarioError as error:
             problems.extend(error.problems)
             continue
-        if not quiet:
+        if wants_json:
+            valid.append({"file": file, "variants": [_variant_data(plan) for plan in plans]})
+        elif not is_quiet():
             names = ", ".join(plan.variant for plan in plans)
             click.echo(fit_terminal(f"{file}: ok ({names})"))
             _print_disconnections(plans)
-            _print_assumptions(plans, show_all=all_assumptions)
+            _print_assumptions(plans, show_all=show_all)
             warn(plans)
             for name, profile in _profiles(file, plans):
                 used.setdefault(name, (profile, []))[1].append(file)
     for warning in _unverified(used):
         click.echo(fit_terminal(warning, err=True), err=True)
+    if wants_json:
+        errors = [asdict(problem) for problem in sorted(set(problems))]
+        click.echo(json.dumps({"files": valid, "errors": errors}, indent=2, default=str))
     if problems:
         raise ScenarioError(tuple(problems))
     return ExitCode.PASSED if found else ExitCode.NOTHING
+
+
+def _variant_data(plan: Plan) -> dict[str, object]:
+    return {
+        "variant": plan.variant,
+        "warnings": [asdict(warning) for warning in plan.warnings],
+        "assumptions": [assumption.as_data() for assumption in relevant_assumptions(plan)],
+    }
 
 
 def _print_disconnections(plans: tuple[Plan, ...]) -> None:

@@ -10,7 +10,9 @@ from tempfile import TemporaryDirectory
 import click
 
 from multicast_harness._internal.cli.shared.inputs import run_inputs
+from multicast_harness._internal.cli.shared.options import output_option
 from multicast_harness._internal.cli.shared.selection import Overrides, plans, split, variants
+from multicast_harness._internal.cli.shared.value_types import Duration
 from multicast_harness._internal.engine.runner import plan_file
 from multicast_harness._internal.engine.runner.folder import PLAN
 from multicast_harness._internal.errors import ExitCode, HostError
@@ -22,7 +24,6 @@ from multicast_harness._internal.reporting.diagram.layout import lay_out
 from multicast_harness._internal.reporting.diagram.svg import svg
 from multicast_harness._internal.scenario import topology
 from multicast_harness._internal.scenario.loader import SUFFIX
-from multicast_harness._internal.scenario.source.duration import parse
 
 _EXAMPLES = """Draw a scenario's network: its switches, routers and nodes, and the links between them.
 
@@ -47,22 +48,16 @@ _STDOUT = Path("-")
 
 @click.command(name="draw", help=_EXAMPLES)
 @click.argument("file", metavar="FILE[::VARIANT]")
-@click.option(
-    "-o",
-    "--output",
-    default=_STDOUT,
-    type=click.Path(dir_okay=False, path_type=Path),
-    help="Write to this file instead of standard output.",
-)
+@output_option(default=_STDOUT, help="Write to this file instead of standard output.")
 @click.option(
     "--format", "form", type=click.Choice(list(_WRITERS)), help="Output format. Overrides the file extension."
 )
 @click.option(
     "--at",
-    metavar="TIME",
+    type=Duration(),
     help="Draw the network that configure steps have produced by this time. Defaults to the initial network.",
 )
-def command(file: str, output: Path, form: str | None, at: str | None) -> ExitCode:
+def command(file: str, output: Path, form: str | None, at: float | None) -> ExitCode:
     """Draw the network of one variant."""
     form = form or _format_of(output)
     if output == _STDOUT and sys.stdout.isatty():
@@ -71,7 +66,7 @@ def command(file: str, output: Path, form: str | None, at: str | None) -> ExitCo
     plan = _plan(file)
     if plan is None:
         return ExitCode.NOTHING
-    text = _WRITERS[form](lay_out(plan) if at is None else lay_out(plan, at_s=_parse_time(at)))
+    text = _WRITERS[form](lay_out(plan) if at is None else lay_out(plan, at_s=at))
     if output == _STDOUT:
         click.echo(text, nl=False)
         return ExitCode.PASSED
@@ -81,13 +76,6 @@ def command(file: str, output: Path, form: str | None, at: str | None) -> ExitCo
         raise click.BadParameter(str(error), param_hint="-o") from error
     click.echo(f"{output}: wrote the network diagram of {plan.name}", err=True)
     return ExitCode.PASSED
-
-
-def _parse_time(text: str) -> float:
-    try:
-        return parse(text)
-    except ValueError as error:
-        raise click.BadParameter(str(error), param_hint="--at") from error
 
 
 def _format_of(output: Path) -> str:

@@ -10,10 +10,15 @@ from pathlib import Path
 import click
 
 from multicast_harness._internal.cli.shared.assumption_options import (
-    all_assumptions_option,
     alternatives_option,
     alternatives_tester,
     no_cache_option,
+)
+from multicast_harness._internal.cli.shared.options import (
+    all_option,
+    is_quiet,
+    json_option,
+    quiet_option,
     strict_option,
 )
 from multicast_harness._internal.cli.shared.progress import ProgressLine
@@ -53,10 +58,10 @@ Examples:
     type=click.Path(file_okay=False, path_type=Path),
     help="Create run folders in this folder. By default, no run folders are created.",
 )
-@click.option("--json", "wants_json", is_flag=True, help="Print a JSON object, or a list of objects.")
-@click.option("-q", "--quiet", is_flag=True, help="Show only the results that did not pass.")
-@strict_option
-@all_assumptions_option
+@json_option(help="Print a JSON object, or a list of objects.")
+@quiet_option(help="Print no progress, and only the results that did not pass.")
+@strict_option()
+@all_option()
 @alternatives_option
 @no_cache_option
 def command(  # noqa: PLR0913, PLR0917  one parameter for each option
@@ -66,14 +71,14 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     speed: float | None,
     folder: Path | None,
     wants_json: bool,
-    quiet: bool,
     strict: bool = False,
-    all_assumptions: bool = False,
+    show_all: bool = False,
     alternatives: int | None = None,
     no_cache: bool = False,
 ) -> ExitCode:
     """Predict the selected variants."""
     chosen = plans(variants(files, names), Overrides(seed=seed, speed=speed))
+    quiet = is_quiet()
     if not quiet:
         warn(chosen)
 
@@ -93,9 +98,9 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     given: tuple[str, ...] = () if folder is None else ("--folder", str(folder))
     given += () if alternatives is None else ("--alternatives", str(alternatives))
     results = Results(
-        wants_json=wants_json, quiet=quiet, given=given, strict=strict, all_assumptions=all_assumptions
+        wants_json=wants_json, quiet=quiet, given=given, strict=strict, all_assumptions=show_all
     )
-    line = ProgressLine(sys.stderr, len(chosen), quiet=quiet)
+    line = ProgressLine(sys.stderr, len(chosen))
     backends.preload(backends.MODEL)
     found = in_index_order(answers(answer, len(chosen), jobs=None if folder is None else 1))
     for plan in chosen:

@@ -13,13 +13,21 @@ import click
 from multicast_harness._internal.api.inspecting import inspector_for
 from multicast_harness._internal.cli.scenarios.run_records import RunBookkeeper, parse_shard_option
 from multicast_harness._internal.cli.shared.assumption_options import (
-    all_assumptions_option,
     alternatives_option,
     alternatives_tester,
     no_cache_option,
-    strict_option,
 )
 from multicast_harness._internal.cli.shared.host_control_option import host_control_option
+from multicast_harness._internal.cli.shared.kernel_option import kernel_option
+from multicast_harness._internal.cli.shared.options import (
+    all_option,
+    html_option,
+    is_quiet,
+    json_option,
+    junit_option,
+    quiet_option,
+    strict_option,
+)
 from multicast_harness._internal.cli.shared.other_hosts import (
     allow_other_hosts_option,
     can_prompt,
@@ -35,6 +43,7 @@ from multicast_harness._internal.cli.shared.selection import (
     variants,
     warn,
 )
+from multicast_harness._internal.cli.shared.value_types import Duration
 from multicast_harness._internal.engine.common.real_switch import RealSwitch
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.dispatch import Runs
@@ -91,9 +100,7 @@ def _check_junit_option(_context: click.Context, _option: click.Parameter, file:
 @click.option(
     "--backend", default=backends.DEFAULT, show_default=True, help="Backend that runs the scenario."
 )
-@click.option(
-    "--kernel", metavar="VERSION|PATH", help="Run in virtual time on this kernel. See mcast kernel list."
-)
+@kernel_option
 @click.option(
     "--compare", metavar="BACKEND", default="",
     help="Also run each variant on this backend, and fail if the results differ. "
@@ -115,14 +122,8 @@ def _check_junit_option(_context: click.Context, _option: click.Parameter, file:
     "--folder", type=click.Path(file_okay=False, path_type=Path), default=DEFAULT_PARENT, show_default=True,
     help="Where to create the run folders.",
 )  # fmt: skip
-@click.option(
-    "--html", type=click.Path(dir_okay=False, path_type=Path), metavar="FILE", callback=_check_html_option,
-    help="Also write the results as a single HTML file. See mcast report.",
-)  # fmt: skip
-@click.option(
-    "--junit", type=click.Path(dir_okay=False, path_type=Path), metavar="FILE", callback=_check_junit_option,
-    help="Also write the results as a JUnit XML file.",
-)  # fmt: skip
+@html_option(callback=_check_html_option)
+@junit_option(callback=_check_junit_option)
 @click.option(
     "--shard", metavar="NUMBER/TOTAL", callback=parse_shard_option,
     help="Split the runs into TOTAL shards of similar duration, one per CI job, and run shard NUMBER.",
@@ -131,9 +132,9 @@ def _check_junit_option(_context: click.Context, _option: click.Parameter, file:
     "--durations", type=click.Path(dir_okay=False, path_type=Path), metavar="FILE",
     help="File of previous run durations. It is read with --shard, and written without --shard.",
 )  # fmt: skip
-@click.option("--json", "wants_json", is_flag=True, help="Print a JSON object, or a list of objects.")
+@json_option(help="Print a JSON object, or a list of objects.")
 @click.option("--jobs", type=click.IntRange(1), help="Maximum number of labs to run in parallel.")
-@click.option("-q", "--quiet", is_flag=True, help="Show only the results that did not pass.")
+@quiet_option(help="Print no progress, and only the results that did not pass.")
 @click.option(
     "--allow-programs",
     is_flag=True,
@@ -147,19 +148,18 @@ def _check_junit_option(_context: click.Context, _option: click.Parameter, file:
     "The entry switch-mac=ADDRESS names a MAC address of the switch itself.",
 )  # fmt: skip
 @click.option(
-    "--listen-first", type=float, metavar="SECONDS",
+    "--listen-first", type=Duration(),
     help="Time to listen for other hosts on the real switch before each run.",
 )  # fmt: skip
 @allow_other_hosts_option
-@strict_option
-@all_assumptions_option
+@strict_option()
+@all_option()
 @alternatives_option
 @no_cache_option
 def command(  # noqa: C901, PLR0913, PLR0917  one parameter for each option
     files: tuple[str, ...],
     names: tuple[str, ...],
     backend: str,
-    kernel: str | None,
     compare: str,
     seed: int | None,
     speed: float | None,
@@ -171,9 +171,8 @@ def command(  # noqa: C901, PLR0913, PLR0917  one parameter for each option
     durations: Path | None,
     wants_json: bool,
     jobs: int | None,
-    quiet: bool,
     strict: bool = False,
-    all_assumptions: bool = False,
+    show_all: bool = False,
     junit: Path | None = None,
     allow_programs: bool = False,
     allow_host_control: bool = False,
@@ -185,8 +184,7 @@ def command(  # noqa: C901, PLR0913, PLR0917  one parameter for each option
     allow_other_hosts: bool = False,
 ) -> ExitCode:
     """Run the selected variants."""
-    if kernel is not None:
-        backend = _kernel_backend(backend, kernel)
+    quiet = is_quiet()
     for option, name in (("--backend", backend), ("--compare", compare or backend)):
         if not backends.is_known(name):
             raise click.BadParameter(str(backends.UnknownBackendError(name)), param_hint=option)
@@ -211,7 +209,7 @@ def command(  # noqa: C901, PLR0913, PLR0917  one parameter for each option
         ),
         compare=other,
         strict=strict,
-        all_assumptions=all_assumptions,
+        all_assumptions=show_all,
     )
     if backends.create(lab).virtual:
         _reject_lab_options(backend, hold=hold, captures=bool(captures))
@@ -238,7 +236,7 @@ def command(  # noqa: C901, PLR0913, PLR0917  one parameter for each option
     if real_switch is not None:
         switch = RealSwitch.parse(real_switch, allow_other_hosts=allow_other_hosts, listen_s=listen_first)
         requests = _with_real_switch(requests, switch)
-    line = ProgressLine(sys.stderr, len(requests), quiet=quiet)
+    line = ProgressLine(sys.stderr, len(requests))
 
     def listen(event: Event) -> None:
         line.listen(event)
@@ -293,13 +291,6 @@ def _write_page(html: Path | None, results: Results) -> None:
 
         target.write(report_for_outcomes(results.outcomes, _declared_advice), html, option="--html")
         click.echo(f"report: {html}", err=True)
-
-
-def _kernel_backend(backend: str, kernel: str) -> str:
-    """Return the backend name for ``--kernel``, which implies ``--backend virtual``."""
-    if backend not in {backends.DEFAULT, backends.VIRTUAL}:
-        raise click.UsageError(f"--kernel requires --backend {backends.VIRTUAL}, not {backend}")
-    return f"{backends.VIRTUAL}:{kernel}"
 
 
 def _replay_options(ports: tuple[str, ...], folder: Path, flags: dict[str, bool]) -> tuple[str, ...]:

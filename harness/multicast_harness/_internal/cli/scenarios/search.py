@@ -10,13 +10,19 @@ from typing import Any
 import click
 
 from multicast_harness._internal.api.searching import search_faults
-from multicast_harness._internal.cli.shared.assumption_options import all_assumptions_option, strict_option
 from multicast_harness._internal.cli.shared.host_control_option import host_control_option
+from multicast_harness._internal.cli.shared.kernel_option import kernel_option
 from multicast_harness._internal.cli.shared.notices import note_missing_kernel
+from multicast_harness._internal.cli.shared.options import (
+    all_option,
+    json_option,
+    quiet_option,
+    strict_option,
+)
 from multicast_harness._internal.cli.shared.progress import ProgressLine
+from multicast_harness._internal.cli.shared.value_types import Duration
 from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
 from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.scenario.source import duration
 from multicast_harness._internal.workflows.search.loop import DEFAULT_SCHEDULES, Budget
 from multicast_harness._internal.workflows.search.space import KINDS, Faults
 
@@ -30,7 +36,7 @@ timeline, and saves that as a new scenario file beside FILE. It needs the extra 
 Examples:
   mcast search ring.scenario.yaml --budget 60s --jobs 4
   mcast search ring.scenario.yaml --kind partition --kind crash --max-faulty 1
-  mcast search ring.scenario.yaml --window 30s 400s --durations 10s 300s
+  mcast search ring.scenario.yaml --window 30s 400s --fault-durations 10s 300s
   mcast search app.scenario.yaml --allow-programs --exclude client
 
 \b
@@ -39,13 +45,13 @@ Exit codes:
   1 a schedule failed, or the scenario fails without any fault
   7 no schedule failed, but a run had no result, or too few schedules could run
 """
-_DURATION = click.types.FuncParamType(duration.parse)
+_DURATION = Duration()
 _COUNT = click.IntRange(1)
 
 
 @click.command(name="search", help=_HELP)
 @click.argument("scenario", metavar="FILE[::VARIANT]")
-@click.option("--budget", type=_DURATION, metavar="DURATION", help="Start no schedule after this real time.")
+@click.option("--budget", type=_DURATION, help="Start no schedule after this real time.")
 @click.option(
     "--schedules", type=_COUNT, metavar="N",
     help=f"Stop after N schedules. The default is {DEFAULT_SCHEDULES}, unless you specify --budget.",
@@ -63,12 +69,15 @@ _COUNT = click.IntRange(1)
 )  # fmt: skip
 @click.option("--max-faulty", type=_COUNT, metavar="N", help="Maximum number of faulty nodes at any time.")
 @click.option(
-    "--window", type=_DURATION, nargs=2, metavar="FROM UNTIL",
+    "--window", type=_DURATION, nargs=2, metavar="DURATION DURATION",
     help="When faults start and end. The default is from a tenth to half of the evaluated time.",
 )  # fmt: skip
-@click.option("--durations", type=_DURATION, nargs=2, metavar="MIN MAX", help="How long each fault lasts.")
 @click.option(
-    "--shrink-budget", type=_DURATION, metavar="DURATION", default=f"{Budget().shrink_seconds}s",
+    "--fault-durations", "--durations", "durations", type=_DURATION, nargs=2, metavar="DURATION DURATION",
+    help="The shortest and the longest time that a fault lasts.",
+)  # fmt: skip
+@click.option(
+    "--shrink-budget", type=_DURATION, default=f"{Budget().shrink_seconds}s",
     show_default=True, help="Maximum real time for shrinking.",
 )  # fmt: skip
 @click.option(
@@ -77,6 +86,7 @@ _COUNT = click.IntRange(1)
 )  # fmt: skip
 @click.option("--seed", type=int, help="Override the scenario's seed, which determines the schedules.")
 @click.option("--backend", metavar="NAME", help="The default is model, or virtual if there are programs.")
+@kernel_option
 @click.option("--save/--no-save", default=True, help="Whether to save the minimal failure.")
 @click.option(
     "--folder", type=click.Path(file_okay=False, path_type=Path), default=DEFAULT_PARENT, show_default=True,
@@ -84,10 +94,11 @@ _COUNT = click.IntRange(1)
 )  # fmt: skip
 @click.option("--allow-programs", is_flag=True, help="Run the scenario's programs, with your permissions.")
 @host_control_option
-@click.option("--json", "wants_json", is_flag=True, help="Print a JSON object.")
-@strict_option
-@all_assumptions_option
-def command(*, wants_json: bool, strict: bool, all_assumptions: bool, **options: Any) -> ExitCode:
+@json_option(help="Print a JSON object.")
+@strict_option()
+@all_option()
+@quiet_option()
+def command(*, wants_json: bool, strict: bool, show_all: bool, **options: Any) -> ExitCode:
     """Run the search and print its result."""
     faults = Faults(**{name: options.pop(name) for name in Faults.__dataclass_fields__})
     budget = Budget(
@@ -113,6 +124,6 @@ def command(*, wants_json: bool, strict: bool, all_assumptions: bool, **options:
     finally:
         line.clear()
     result.strict = strict
-    text = result.text(all_assumptions=all_assumptions)
+    text = result.text(all_assumptions=show_all)
     click.echo(json.dumps(result.as_data(), indent=2) if wants_json else text)
     return result.exit_code

@@ -8,7 +8,7 @@ import sys
 
 import click
 
-from multicast_harness._internal.cli.shared.assumption_options import all_assumptions_option
+from multicast_harness._internal.cli.shared.options import json_option, quiet_option
 from multicast_harness._internal.cli.shared.prediction_options import PredictionOptions, prediction_options
 from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.cli.shared.selection import variants
@@ -73,18 +73,28 @@ show "refused" and the exit code is 4.
     show_default=True,
     help="Output format.",
 )
-@click.option("--all", "wants_all", is_flag=True, help=f"Allow more than {MAX_COMBINATIONS} combinations.")
-@all_assumptions_option
+@json_option()
+@quiet_option()
+@click.option(
+    "--all", "wants_all", is_flag=True,
+    help=f"List every assumption, and allow more than {MAX_COMBINATIONS} combinations.",
+)  # fmt: skip
+@click.option(
+    "--all-assumptions", "show_all", is_flag=True, help="List every assumption, but keep that limit."
+)
 @prediction_options
 def command(
     file: str,
     vary: tuple[str, ...],
     form: str,
+    wants_json: bool,
     wants_all: bool,
     predicting: PredictionOptions,
-    all_assumptions: bool = False,
+    show_all: bool = False,
 ) -> ExitCode:
     """Predict every combination of settings."""
+    if wants_json and form == "csv":
+        raise click.UsageError("--json cannot be combined with --format csv")
     axes = read_axes(vary)
     questions = [Question(variant=variant, axes=axes) for variant in variants((file,), ())]
     if not questions:
@@ -100,7 +110,7 @@ def command(
     with predicting.campaign() as campaign:
         found, code = _predict_all(questions, ProgressLine(sys.stderr, size), campaign)
     if not all(answered.is_refused for answered in found):
-        _print(found, form, all_assumptions=all_assumptions)
+        _print(found, "json" if wants_json else form, all_assumptions=show_all or wants_all)
     return _report_rejections(found, code)
 
 

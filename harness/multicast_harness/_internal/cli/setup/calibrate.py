@@ -18,15 +18,16 @@ from random import Random
 import click
 
 from multicast_harness._internal.cli.setup.profiles import describe_value, load_profile
+from multicast_harness._internal.cli.shared.options import json_option, output_option, quiet_option
 from multicast_harness._internal.cli.shared.other_hosts import allow_other_hosts_option, confirmation
-from multicast_harness._internal.cli.shared.progress import ProgressLine
+from multicast_harness._internal.cli.shared.progress import ProgressLine, announce
+from multicast_harness._internal.cli.shared.value_types import Duration
 from multicast_harness._internal.engine.common.real_switch import parse_switch_mac
 from multicast_harness._internal.engine.netns.external.survey import CONVERGENCE_S, Survey
 from multicast_harness._internal.errors import ArgumentError, ExitCode, HostError
 from multicast_harness._internal.net.sockets.platform import require_linux
 from multicast_harness._internal.output import OverwriteError, check_output, write_output
 from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.scenario.source import duration
 from multicast_harness._internal.workflows.calibration.bench import DEFAULT_NETWORK, Bench
 from multicast_harness._internal.workflows.calibration.inference import LINK_LOCAL, Finding, infer
 from multicast_harness._internal.workflows.calibration.procedure import MAX_TIMER_S, Procedure
@@ -65,14 +66,6 @@ def _label(_context: click.Context, _parameter: click.Parameter, text: str) -> s
     return text.strip()
 
 
-def _timer(text: str) -> float:
-    seconds = duration.parse(text)
-    if seconds < _MIN_TIMER_S:
-        message = f"the minimum is {_MIN_TIMER_S:g}s"
-        raise ValueError(message)
-    return seconds
-
-
 def _subnet(text: str) -> IPv4Network:
     network = IPv4Network(text)
     if network.prefixlen > _MAX_PREFIX_LENGTH or network.is_multicast or network.is_loopback:
@@ -91,18 +84,12 @@ def _subnet(text: str) -> IPv4Network:
     show_default=True,
     help="The profile to compare with, which also supplies the values that are not measured.",
 )
-@click.option(
-    "-o",
-    "--output",
-    type=click.Path(path_type=Path),
-    help=f"The file to write. The default is MODEL{profiles.SUFFIX}.",
-)
+@output_option(help=f"The file to write. The default is MODEL{profiles.SUFFIX}.")
 @click.option("--overwrite", is_flag=True, help="Replace the output file if it exists.")
 @click.option("--own-querier", is_flag=True, help="State that any queries come from the switch itself.")
 @click.option(
     "--max-timer",
-    type=_timer,
-    metavar="DURATION",
+    type=Duration(_MIN_TIMER_S),
     default=f"{MAX_TIMER_S:g}s",
     show_default=True,
     help="The longest timer to wait for. The run takes up to four times as long.",
@@ -124,7 +111,8 @@ def _subnet(text: str) -> IPv4Network:
     help="A MAC address of the switch itself, which does not count as another host. Can be repeated.",
 )
 @allow_other_hosts_option
-@click.option("--json", "wants_json", is_flag=True, help="Print the results as a JSON object.")
+@json_option(help="Print the results as a JSON object.")
+@quiet_option()
 def command(  # noqa: PLR0913  one parameter per option
     *,
     interfaces: tuple[str, ...],
@@ -233,7 +221,7 @@ def _calibrate(
 
     survey = Survey(confirm, switch_macs)
     preflight = Preflight(vlans=[interfaces], survey=survey)
-    click.echo(f"waiting up to {CONVERGENCE_S:g} s for the ports to forward, then listening", err=True)
+    announce(f"waiting up to {CONVERGENCE_S:g} s for the ports to forward, then listening")
     with _interrupted_by_signals(), open_ports(interfaces, preflight.check) as ports:
         click.echo(survey.describe(), err=True)
         macs = {name: port.mac for name, port in ports.items()}

@@ -13,6 +13,7 @@ import click
 
 from multicast_harness._internal.analysis.observations.record import read
 from multicast_harness._internal.cli.setup.profiles import load_profile
+from multicast_harness._internal.cli.shared.options import json_option, quiet_option
 from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.pool import Pool
@@ -21,6 +22,7 @@ from multicast_harness._internal.errors import ExitCode, HarnessError, LabError,
 from multicast_harness._internal.reporting.text import outcomes
 from multicast_harness._internal.scenario import profiles
 from multicast_harness._internal.scenario.profiles import Profile
+from multicast_harness._internal.site_options import resolve_platform
 from multicast_harness._internal.workflows.platforms import table
 from multicast_harness._internal.workflows.platforms.catalogue import (
     SITUATIONS,
@@ -52,18 +54,20 @@ Examples:
 @click.command(name="platforms", help=_EXAMPLES)
 @click.argument("names", metavar="[NAME]...", nargs=-1)
 @click.option(
+    "--print-markdown",
     "--markdown",
     "wants_markdown",
     is_flag=True,
     help="Print a Markdown table, as in docs/reference/platforms.md.",
 )
-@click.option("--json", "wants_json", is_flag=True, help="Print the results as a JSON list of objects.")
+@json_option(help="Print the results as a JSON list of objects.")
 @click.option("--jobs", type=click.IntRange(1), help="Maximum number of labs to run in parallel.")
 @click.option(
     "--keep",
     type=click.Path(file_okay=False, path_type=Path),
     help="Keep the scenario files and runs in this folder.",
 )
+@quiet_option()
 def command(
     names: tuple[str, ...], wants_markdown: bool, wants_json: bool, jobs: int | None, keep: Path | None
 ) -> ExitCode:
@@ -89,7 +93,7 @@ def _reference(name: str) -> str:
     """Return a switch profile's name or absolute path, so that a scenario in another folder can refer to the
     profile.
     """
-    return str(Path(name).absolute()) if profiles.is_file(name) else name
+    return str(Path(name).absolute()) if profiles.is_file(name) else resolve_platform(name, profiles.names())
 
 
 def _run(wanted: dict[str, Profile], folder: Path, jobs: int | None) -> list[table.Row]:

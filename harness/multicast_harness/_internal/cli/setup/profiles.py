@@ -12,12 +12,14 @@ from textwrap import wrap
 
 import click
 
+from multicast_harness._internal.cli.shared.options import json_option
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.scenario import profiles
 from multicast_harness._internal.scenario.profiles import Profile
 from multicast_harness._internal.scenario.profiles.loader import FOLDER, OPTIONAL, QUERIER
 from multicast_harness._internal.scenario.profiles.model import Value
 from multicast_harness._internal.scenario.source.duration import text as duration_text
+from multicast_harness._internal.site_options import resolve_platform
 
 _EXAMPLES = f"""Show how each platform handles multicast by default.
 
@@ -79,9 +81,7 @@ The verified, not verified and inherited columns show the number of values with 
 
 @click.command(name="profiles", help=_EXAMPLES)
 @click.argument("name", metavar="[NAME]", required=False)
-@click.option(
-    "--json", "wants_json", is_flag=True, help="Print a JSON list, or a JSON object if NAME is given."
-)
+@json_option(help="Print a JSON list, or a JSON object if NAME is given.")
 @click.option(
     "--yaml",
     "wants_yaml",
@@ -116,7 +116,7 @@ def load_profile(name: str) -> Profile:
     if message := profiles.renamed(name):
         click.echo(f"warning: {message}", err=True)
     try:
-        return profiles.load(name)
+        return profiles.load(resolve_platform(name, profiles.names()))
     except ValueError as error:
         raise click.UsageError(str(error)) from error
 

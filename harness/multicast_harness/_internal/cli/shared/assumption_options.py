@@ -16,9 +16,6 @@ from multicast_harness._internal.engine.runner.sensitivity import (
 if TYPE_CHECKING:
     from multicast_harness._internal.engine.runner.outcome import Outcome
 
-strict_option = click.option(
-    "--strict", is_flag=True, help="Exit with code 7 if a result passes but depends on assumptions."
-)
 alternatives_option = click.option(
     "--alternatives",
     metavar="N",
@@ -28,9 +25,6 @@ alternatives_option = click.option(
     "Use 0 to predict none.",
 )
 no_cache_option = click.option("--no-cache", is_flag=True, help="Do not read or write the prediction cache.")
-all_assumptions_option = click.option(
-    "--all-assumptions", is_flag=True, help="List every assumption instead of a summary."
-)
 
 
 def alternatives_tester(given: int | None, *, strict: bool, no_cache: bool) -> Callable[[Outcome], Outcome]:

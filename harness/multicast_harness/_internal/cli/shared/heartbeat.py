@@ -30,6 +30,8 @@ class Heartbeat:
         """Shows the current activity again. It is None while no progress line is in use."""
         self.is_muted = False
         """Whether the command is silent on purpose, because it waits for the user."""
+        self.began_s: float | None = None
+        """The start of the running command, from which all progress counts its seconds."""
         self._shown_s = 0.0
 
     def note_output(self) -> None:
@@ -40,15 +42,17 @@ class Heartbeat:
     def running(self, command: str) -> Iterator[None]:
         """Run the heartbeat for the duration of a command."""
         self.redraw, self.is_muted = None, False
+        self.began_s = time.monotonic()
         self.note_output()
         finished = threading.Event()
-        thread = threading.Thread(target=self._beat, args=(command, finished), daemon=True)
+        thread = threading.Thread(target=self._beat, args=(command, self.began_s, finished), daemon=True)
         _start_without_signals(thread)
         try:
             yield
         finally:
             finished.set()
             thread.join()
+            self.began_s = None
 
     @contextmanager
     def muted(self) -> Iterator[None]:
@@ -61,8 +65,7 @@ class Heartbeat:
             self.note_output()
             self.is_muted = was_muted
 
-    def _beat(self, command: str, finished: threading.Event) -> None:
-        began_s = time.monotonic()
+    def _beat(self, command: str, began_s: float, finished: threading.Event) -> None:
         while not finished.wait(_TICK_S):
             with self.lock:
                 now_s = time.monotonic()

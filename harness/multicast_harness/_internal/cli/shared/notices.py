@@ -6,6 +6,7 @@ from collections.abc import Iterable
 
 import click
 
+from multicast_harness._internal.cli.shared.progress import announce
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.terminal import fit_terminal
 
@@ -15,7 +16,7 @@ REPLICA_LIMITS = "the lab runs in real time, which takes minutes, and may lack V
 def show_preliminary(lines: Iterable[str]) -> None:
     """Print a result that a replica is about to test."""
     heading = "PRELIMINARY result (a prediction that no lab has confirmed):"
-    click.echo(fit_terminal("\n  ".join((heading, *lines)), err=True), err=True)
+    announce(fit_terminal("\n  ".join((heading, *lines)), err=True))
 
 
 def note_missing_kernel(consequence: str) -> None:

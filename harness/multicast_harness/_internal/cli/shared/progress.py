@@ -1,7 +1,7 @@
 """Display run progress on stderr, as one updating line on a terminal and as periodic lines otherwise.
 
 The display only listens to run events. It shows nothing during the first second. Between events, the
-heartbeat repeats the latest activity.
+heartbeat repeats the latest activity. The seconds count from the start of the command.
 """
 
 from __future__ import annotations
@@ -11,7 +11,10 @@ import shutil
 import time
 from typing import TextIO, assert_never
 
+import click
+
 from multicast_harness._internal.cli.shared.heartbeat import HEARTBEAT
+from multicast_harness._internal.cli.shared.options import is_quiet
 from multicast_harness._internal.engine.runner.events import (
     Event,
     Finished,
@@ -26,15 +29,22 @@ _REDRAW_S = 0.1
 _PLAIN_EVERY_S = 5.0
 
 
+def announce(message: str) -> None:
+    """Print a line of progress on stderr at once, unless ``--quiet`` is set."""
+    if not is_quiet():
+        click.echo(message, err=True)
+
+
 class ProgressLine:
     """Displays the progress of ``total`` runs."""
 
     def __init__(self, stream: TextIO, total: int, *, quiet: bool = False) -> None:
         self._stream = stream
         self._total = total
-        self._quiet = quiet
+        self._quiet = quiet or is_quiet()
         self._rewrites = stream.isatty() and os.environ.get("TERM") != "dumb"
         self._began_s = time.monotonic()
+        self._origin_s = self._began_s if HEARTBEAT.began_s is None else HEARTBEAT.began_s
         self._shown_s = self._began_s
         self._done = 0
         self._doing: dict[str, str] = {}
@@ -102,7 +112,7 @@ class ProgressLine:
         if now_s < due_s:
             return
         self._shown_s = now_s
-        text = f"{now_s - self._began_s:.0f} s: {self._activity}"
+        text = f"{now_s - self._origin_s:.0f} s: {self._activity}"
         if not self._rewrites:
             self._stream.write(f"{text}\n")
         else:

@@ -8,6 +8,7 @@ from typing import Any, TypeVar
 import click
 
 from multicast_harness._internal.api.site_options import FENCING_POLICIES, platform_names
+from multicast_harness._internal.cli.shared.value_types import PlatformChoice
 from multicast_harness._internal.site.flows import SYNTAX
 from multicast_harness._internal.site_options import FLAGS
 
@@ -17,22 +18,9 @@ _MULTICAST_HELP = (
     f"Diagnose this multicast flow, specified as {SYNTAX}. Put an IPv6 group in brackets. The option "
     "can be repeated. By default, the flows are taken from captures, memberships, sockets and routes."
 )
-
-
-class _PlatformChoice(click.Choice):  # type: ignore[type-arg]  # not generic before click 8.2
-    """The configuration formats. Listing them loads all parsers, so it is deferred until they are needed."""
-
-    def __init__(self) -> None:
-        self.case_sensitive = True
-
-    @property
-    def choices(self) -> list[str]:  # type: ignore[override]
-        return platform_names()
-
-
 _SETTINGS: dict[str, dict[str, Any]] = {
     "platform": {
-        "type": _PlatformChoice(),
+        "type": PlatformChoice(platform_names),
         "help": "Platform of the configurations. Overrides automatic detection.",
     },
     "vlan": {"type": click.IntRange(1, 4094), "help": "The cluster's VLAN. Overrides automatic detection."},

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
+
+from multicast_harness._internal.cli.shared.options import OUTPUT_FOLDER, report_unwritten
 
 if TYPE_CHECKING:
     from multicast_harness._internal.site.changes import SiteChange
@@ -15,17 +16,10 @@ if TYPE_CHECKING:
 write_fix_option = click.option(
     "--write-fix",
     "fix_folder",
-    type=click.Path(file_okay=False, path_type=Path),
+    type=OUTPUT_FOLDER,
     metavar="DIR",
     help="Write the files that the fix changes to DIR, and print the mcast rehearse command for them.",
 )
-
-
-def check_fix_folder(folder: Path, inputs: Iterable[Path]) -> None:
-    """Raise HostError if the folder must not be written."""
-    from multicast_harness._internal.workflows.planned.folder import check_folder  # noqa: PLC0415  loads the change check
-
-    check_folder(folder, inputs)
 
 
 def write_fix_folder(change: SiteChange | None, folder: Path) -> WrittenFix | None:
@@ -36,8 +30,7 @@ def write_fix_folder(change: SiteChange | None, folder: Path) -> WrittenFix | No
     try:
         return write_fix(change, folder)
     except UnwritableFixError as error:
-        stale = "; the existing folder is unchanged" if folder.exists() else ""
-        click.echo(f"{folder} was not written{stale}: {error}", err=True)
+        report_unwritten(folder, "fix", error)
         return None
 
 

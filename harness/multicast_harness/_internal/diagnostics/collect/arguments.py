@@ -11,6 +11,7 @@ from typing import NoReturn
 
 from multicast_harness._internal.diagnostics.collect.switches import SWITCHES
 from multicast_harness._internal.errors import ArgumentError
+from multicast_harness._internal.site_options import resolve_platform
 
 DEFAULT_TIMEOUT_S = 300.0
 _MAX_NODES = 128
@@ -78,7 +79,7 @@ def _build_parser() -> argparse.ArgumentParser:
         help="the folder for the archives (default: the current folder)",
     )  # fmt: skip
     parser.add_argument(
-        "--since", dest="since_s", metavar="TIME", type=_duration, default="7d",
+        "--since", dest="since_s", metavar="DURATION", type=_duration, default="7d",
         help="the period that the logs cover, for example 90m, 12h or 30d (default: 7d)",
     )  # fmt: skip
     parser.add_argument(
@@ -88,7 +89,8 @@ def _build_parser() -> argparse.ArgumentParser:
     parser.add_argument("--name", type=_host, help="the node's name in the archive (default: its host name)")
     parser.add_argument("-q", "--quiet", action="store_true", help="do not print progress on stderr")
     parser.add_argument(
-        "--switch", metavar="PLATFORM", choices=SWITCHES,
+        "--switch", "--platform", metavar="PLATFORM", choices=SWITCHES,
+        type=lambda name: resolve_platform(name, SWITCHES),
         help=f"collect nothing, and print the commands to run on a switch: {', '.join(SWITCHES)}",
     )  # fmt: skip
     _add_remote_options(parser)
@@ -110,7 +112,7 @@ def _add_remote_options(parser: argparse.ArgumentParser) -> None:
         help="the SSH client and its options (default: ssh)",
     )
     group.add_argument(
-        "--timeout", dest="timeout_s", metavar="TIME", type=_duration,
+        "--timeout", dest="timeout_s", metavar="DURATION", type=_duration,
         help="the time limit for each node (default: 5m plus the duration of the probes)",
     )  # fmt: skip
 
@@ -118,7 +120,8 @@ def _add_remote_options(parser: argparse.ArgumentParser) -> None:
 def _add_probe_options(parser: argparse.ArgumentParser) -> None:
     group = parser.add_argument_group("probes (these need Python 3.11 or newer on the node)")
     group.add_argument(
-        "--listen", dest="listen_s", metavar="TIME", nargs="?", type=_probe_duration, const=130, default=0,
+        "--listen", dest="listen_s", metavar="DURATION", nargs="?", type=_probe_duration,
+        const=130, default=0,
         help="add a passive summary of queries, reports and multicast traffic on the cluster's interfaces, "
         "without payloads (default: 130s)",
     )  # fmt: skip
@@ -127,7 +130,8 @@ def _add_probe_options(parser: argparse.ArgumentParser) -> None:
         help="listen on this interface instead; can be repeated",
     )  # fmt: skip
     group.add_argument(
-        "--omping", dest="omping_s", metavar="TIME", nargs="?", type=_probe_duration, const=30, default=0,
+        "--omping", dest="omping_s", metavar="DURATION", nargs="?", type=_probe_duration,
+        const=30, default=0,
         help="add an omping run between the --ssh nodes, or else between the nodes in corosync.conf, which "
         "must all run it at once; this sends packets (default: 30s; use 10m to detect a missing querier)",
     )  # fmt: skip

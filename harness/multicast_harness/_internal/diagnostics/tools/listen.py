@@ -235,7 +235,7 @@ def parser() -> argparse.ArgumentParser:
     )
     parser.add_argument("interface", metavar="IFACE", nargs="?", help="the interface to listen on")
     parser.add_argument(
-        "--for", dest="for_s", metavar="TIME", type=_duration, default=DEFAULT_DURATION_S,
+        "--for", "--duration", dest="for_s", metavar="DURATION", type=_duration, default=DEFAULT_DURATION_S,
         help="how long to listen, for example 250ms, 130s, 10m or 1h (default: 130s, maximum: 24h)",
     )  # fmt: skip
     parser.add_argument("--count", metavar="N", type=_count, help="stop after receiving N general queries")

@@ -42,6 +42,17 @@ def parse(value: object) -> float:
     return seconds
 
 
+def parse_argument(argument: str) -> float:
+    """Parse the value of a command-line option, where a plain number means seconds. Raises ValueError."""
+    try:
+        seconds = float(argument)
+    except ValueError:
+        return parse(argument)
+    if not seconds >= 0:  # This also rejects NaN.
+        raise ValueError(_error_message(argument, _advice(argument)))
+    return min(seconds, MAX_DURATION_S)
+
+
 def text(seconds: float) -> str:
     """Format a duration for display: ``260 s``, ``1.5 s``, ``250 ms``, ``10 us``, ``0 s``."""
     if 1e-9 <= abs(seconds) < 0.0001:

@@ -224,7 +224,12 @@ class ChangeReport:
         failures = [section for section in self.sections if section.is_failed]
         limits = [doubt for doubt in self._limits if not is_accepted(doubt, self.acceptances)]
         doubts: list[Doubt] = [*self.unverified, *limits]
-        return decide(failures, doubts, Context(Claim.STRICT if self.is_strict else Claim.CHANGE))
+        return decide(failures, doubts, self.context)
+
+    @property
+    def context(self) -> Context:
+        """The claim that a pass makes, which determines the assumptions that withhold it."""
+        return Context(Claim.STRICT if self.is_strict else Claim.CHANGE)
 
     @property
     def _limits(self) -> list[Doubt]:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import shlex
-from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -14,12 +13,7 @@ from multicast_harness._internal.ingest.bundles.service_files import all_files
 from multicast_harness._internal.ingest.draft.progress import named_switches
 from multicast_harness._internal.ingest.file_parser import digest_of
 from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.output import (
-    FolderFile,
-    OverwriteError,
-    check_output_folder,
-    write_output_folder,
-)
+from multicast_harness._internal.output import FolderFile, check_output_folder, write_output_folder
 from multicast_harness._internal.site.changes import FilePatch, SiteChange, SwitchCommands
 from multicast_harness._internal.site.patches import apply_hunks, format_patch
 from multicast_harness._internal.workflows.change_check.inputs.fix_options import copy_profiles
@@ -77,21 +71,11 @@ class WrittenFix:
         }
 
 
-def check_folder(folder: Path, inputs: Iterable[str | Path]) -> None:
-    """Raise HostError unless the fix for some inputs may be written to a folder."""
-    paths = [Path(name) for name in inputs]
-    for path in paths:
-        if path.is_dir() and folder.resolve().is_relative_to(path.resolve()):
-            problem = f"{folder} is in the input folder {path}, and would become a part of the input"
-            raise OverwriteError(problem, f"choose a folder outside {path} with {OPTION}")
-    check_output_folder(folder, inputs=paths, option=OPTION)
-
-
 def write_change(change: SiteChange, folder: Path) -> WrittenFix:
     """Write the files that a change edits. Raises UnwritableFixError, HostError and InputFileError."""
     if change.obstacles:
         raise UnwritableFixError(f"the fix cannot be written as files: {'; '.join(change.obstacles)}")
-    check_folder(folder, change.inputs)
+    check_output_folder(folder, inputs=map(Path, change.inputs), option=OPTION)
     site = load_inputs(change.inputs, change.options)
     members = {short_path(member.name): member for member in all_files(site.inputs)}
     files: dict[str, FolderFile] = {}

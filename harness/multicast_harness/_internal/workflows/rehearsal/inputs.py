@@ -74,11 +74,12 @@ class RehearsalInputs:
 
     @property
     def paths(self) -> list[Path]:
-        """The configuration files that were read."""
-        members = [*self.old.given, *self.new.given]
-        for folder in self.folders.values():
-            members += folder.site.given
-        return [Path(member.name) for member in members]
+        """The folders, archives and configuration files that were read."""
+        paths: list[Path] = []
+        for site in (self.old, self.new, *(folder.site for folder in self.folders.values())):
+            paths += map(Path, site.arguments)
+            paths += [Path(member.name) for member in site.given]
+        return paths
 
     @property
     def has_archives(self) -> bool:

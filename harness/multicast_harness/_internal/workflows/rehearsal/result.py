@@ -13,7 +13,7 @@ from multicast_harness._internal.errors import ArgumentError, ExitCode
 from multicast_harness._internal.output import Kind, write_output_folder
 from multicast_harness._internal.terminal import wrap_lines
 from multicast_harness._internal.text import count
-from multicast_harness._internal.verdict import Claim, Context, Decision, can_hide_failure, decide
+from multicast_harness._internal.verdict import Decision, can_hide_failure, decide
 from multicast_harness._internal.workflows.change_check.acceptance import (
     Doubt,
     NextStep,
@@ -42,7 +42,6 @@ SCENARIO = Kind(name="scenario written by mcast rehearse", mark=_MARK, starts=(b
 NOT_YET_REHEARSED = Unverified(
     file="", reason="the steps were only predicted, because no lab has run yet", remedy="wait for the lab"
 )
-_CONTEXT = Context(Claim.CHANGE)
 _BULK = "# The remainder is the configuration of the devices, and the differences from the real site."
 
 
@@ -94,6 +93,8 @@ class Rehearsal:
     """Clauses that name the missing input, or the limits of the lab, on which a failure may depend."""
     guessed_cabling: tuple[str, ...] = ()
     """The lines that show the guessed cabling, if the result depends on it."""
+    inputs: tuple[Path, ...] = ()
+    """The files and folders that were read, which no output may replace or extend."""
 
     @cached_property
     def runbook(self) -> Runbook:
@@ -148,7 +149,7 @@ class Rehearsal:
             obstacles.append(
                 Unverified(file="", reason=reason, code=AssumptionCode.MANUAL_COMMANDS, remedy=remedy)
             )
-        limits = [limit for limit in runbook.limits if can_hide_failure(limit, _CONTEXT)]
+        limits = [limit for limit in runbook.limits if can_hide_failure(limit, self.end_state.context)]
         assumptions = tuple(dict.fromkeys((*limits, *self.assumptions)))
         return replace(self, unapplied=(*obstacles, *self.unapplied), assumptions=assumptions)
 
@@ -219,7 +220,7 @@ class Rehearsal:
         failures = [self.failure] if self.failure else []
         accepted = self.accepted
         doubts = [doubt for doubt in self._limits if doubt not in accepted]
-        return decide(failures, doubts, _CONTEXT)
+        return decide(failures, doubts, self.end_state.context)
 
     @property
     def _limits(self) -> tuple[Doubt, ...]:
@@ -259,6 +260,8 @@ class Rehearsal:
         if self.open_doubts:
             first, *others = self.open_doubts
             more = f" (and {len(others)} more)" if others else ""
+            if self.end_state.is_strict and isinstance(first, Assumption):
+                return f"UNVERIFIED: --strict is set, and the result depends on this: {first.reason}{more}"
             return f"UNVERIFIED: {first.reason}{more}"
         return self._passed_verdict()
 
@@ -300,12 +303,13 @@ class Rehearsal:
 
         Prose is wrapped at ``width``, but commands never are.
         """
-        yield from wrap_lines(self._summary_lines(show_all=show_all), width)
+        yield from wrap_lines(self.summary_lines(show_all=show_all), width)
         if self.safe_runbook is not None:
             yield from runbook_text.procedure_lines(self.safe_runbook, width)
         yield from wrap_lines(("", self.verdict), width)
 
-    def _summary_lines(self, *, show_all: bool) -> Iterator[str]:
+    def summary_lines(self, *, show_all: bool) -> Iterator[str]:
+        """Yield the text report without the commands of the steps."""
         yield self.verdict
         yield from self.notes
         for runbook in self.runbooks:
@@ -325,14 +329,14 @@ class Rehearsal:
     def write_steps(self, folder: str | os.PathLike[str]) -> None:
         """Write the commands and files of the safe procedure, with a subfolder for each step.
 
-        Raises HarnessError if no procedure is safe, or if the folder has other files or cannot be written.
+        Raises HarnessError if no procedure is safe, or if the folder is in an input, has other files or
+        cannot be written.
         """
         if self.safe_runbook is None:
             raise ArgumentError("folder", "no procedure is safe, so there are no steps to write")
         report = "".join(f"{line}\n" for line in self.lines(show_all=True))
-        write_output_folder(
-            Path(folder), step_folder_files(self.safe_runbook, report), option="--write-steps"
-        )
+        files = step_folder_files(self.safe_runbook, report)
+        write_output_folder(Path(folder), files, inputs=self.inputs, option="--write-steps")
 
     @property
     def need_states(self) -> list[tuple[str, str, str]]:

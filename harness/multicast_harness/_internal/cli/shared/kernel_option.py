@@ -1,0 +1,30 @@
+"""The ``--kernel`` option of the commands that have ``--backend``."""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Callable
+from typing import Any
+
+import click
+from click.core import ParameterSource
+
+from multicast_harness._internal.engine.runner.backends import DEFAULT, VIRTUAL
+
+
+def kernel_option(command: Callable[..., object]) -> Callable[..., object]:
+    """Add ``--kernel``, which the command receives as the ``backend`` named ``virtual:KERNEL``."""
+
+    @click.option(
+        "--kernel", metavar="VERSION|PATH", help="Run in virtual time on this kernel. See mcast kernel list."
+    )
+    @functools.wraps(command)
+    def with_kernel(*, kernel: str | None, backend: str | None, **options: Any) -> object:
+        if kernel is not None:
+            source = click.get_current_context().get_parameter_source("backend")
+            if source is not ParameterSource.DEFAULT and backend not in {DEFAULT, VIRTUAL}:
+                raise click.UsageError(f"--kernel requires --backend {VIRTUAL}, not {backend}")
+            backend = f"{VIRTUAL}:{kernel}"
+        return command(backend=backend, **options)
+
+    return with_kernel

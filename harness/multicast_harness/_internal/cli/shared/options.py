@@ -1,0 +1,52 @@
+"""The options that select the form of a command's output. A command may replace their ``help``."""
+
+from __future__ import annotations
+
+from functools import partial
+from pathlib import Path
+
+import click
+
+QUIET = "mcast.is_quiet"
+"""The key in the context's ``meta`` that stores ``--quiet``."""
+OUTPUT_FILE = click.Path(dir_okay=False, path_type=Path)
+OUTPUT_FOLDER = click.Path(file_okay=False, path_type=Path)
+
+
+def _store_quiet(context: click.Context, _option: click.Parameter, value: bool) -> None:
+    context.meta[QUIET] = value
+
+
+def is_quiet() -> bool:
+    """Return whether the running command has received ``--quiet``."""
+    context = click.get_current_context(silent=True)
+    return context is not None and bool(context.meta.get(QUIET))
+
+
+quiet_option = partial(
+    click.option, "-q", "--quiet", is_flag=True, expose_value=False, callback=_store_quiet,
+    help="Do not print progress.",
+)  # fmt: skip
+json_option = partial(click.option, "--json", "wants_json", is_flag=True, help="Print the result as JSON.")
+all_option = partial(
+    click.option, "--all", "--all-assumptions", "show_all", is_flag=True,
+    help="List every assumption instead of a summary.",
+)  # fmt: skip
+strict_option = partial(
+    click.option, "--strict", is_flag=True,
+    help="Exit with code 7 if a result passes but depends on assumptions.",
+)  # fmt: skip
+output_option = partial(click.option, "-o", "--output", type=OUTPUT_FILE)
+html_option = partial(click.option, "--html", type=OUTPUT_FILE, help="Write the result as an HTML page.")
+junit_option = partial(click.option, "--junit", type=OUTPUT_FILE, help="Write the result as a JUnit file.")
+markdown_option = partial(
+    click.option, "--markdown", type=OUTPUT_FILE, help="Write the result as Markdown for a pull request."
+)
+write_scenario_option = partial(click.option, "--write-scenario", "--scenario", "scenario", type=OUTPUT_FILE)
+
+
+def report_unwritten(path: Path, content: str, reason: object) -> None:
+    """Print why an output was not written, and warn if its path still holds an earlier ``content``."""
+    is_stale = path.is_file() or (path.is_dir() and any(path.iterdir()))
+    stale = f", and still holds an earlier {content}" if is_stale else ""
+    click.echo(f"{path} was not written{stale}: {reason}", err=True)

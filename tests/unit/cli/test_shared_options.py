@@ -1,0 +1,229 @@
+"""Every command has the shared options that apply to it, and they mean the same everywhere.
+
+An option applies according to what the command's module does, so a new command is checked without an entry.
+"""
+
+from __future__ import annotations
+
+import inspect
+import json
+import re
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from functools import cache
+
+import click
+import pytest
+from multicast_harness._internal.cli import _COMMANDS, cli
+from multicast_harness._internal.cli.review import merge
+from multicast_harness._internal.cli.setup.profiles import load_profile
+from multicast_harness._internal.cli.shared import options, progress
+from multicast_harness._internal.cli.shared.value_types import Duration, PlatformChoice
+from multicast_harness._internal.diagnostics.collect.arguments import parse_arguments
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.ingest.configs.read import PLATFORMS
+from multicast_harness._internal.site_options import PLATFORM_PROFILES
+
+
+@dataclass(frozen=True)
+class Subcommand:
+    name: str
+    command: click.Command
+
+    @property
+    def options(self) -> dict[str, click.Option]:
+        found = {}
+        for parameter in self.command.params:
+            if isinstance(parameter, click.Option):
+                found.update(dict.fromkeys(parameter.opts, parameter))
+        return found
+
+    def uses(self, pattern: str) -> bool:
+        """Return whether the source of the command's module matches a pattern."""
+        module = inspect.getmodule(inspect.unwrap(self.command.callback))
+        return re.search(pattern, inspect.getsource(module)) is not None
+
+    def takes(self, argument: str) -> bool:
+        return any(parameter.name == argument for parameter in self.command.params)
+
+
+@cache
+def subcommands() -> dict[str, Subcommand]:
+    def walk(prefix: str, group: click.Group) -> Iterator[Subcommand]:
+        context = click.Context(group)
+        for name in group.list_commands(context):
+            command = group.get_command(context, name)
+            if isinstance(command, click.Group):
+                yield from walk(f"{name} ", command)
+            else:
+                yield Subcommand(prefix + name, command)
+
+    found = [*walk("", cli), Subcommand("report merge", merge.command)]
+    return {subcommand.name: subcommand for subcommand in found}
+
+
+def reads_site(command: Subcommand) -> bool:
+    return command.uses(r"\b(load_site|read_inputs|site_options)\(|@change_options")
+
+
+def reads_scenarios_or_runs(command: Subcommand) -> bool:
+    return command.uses(r"\b(variants|find_scenario_files|search_faults|run_inputs|check_folder)\(")
+
+
+def has_assumptions(command: Subcommand) -> bool:
+    return reads_site(command) or command.uses(r"assumptions\b|\bResults\(")
+
+
+def compares_versions(command: Subcommand) -> bool:
+    return command.takes("old") and command.takes("new")
+
+
+NO_VERDICT = "it never reports a pass"
+RULES: dict[str, tuple[Callable[[Subcommand], bool], dict[str, str]]] = {
+    "--json": (
+        lambda command: reads_site(command) or reads_scenarios_or_runs(command),
+        {
+            "draw": "its result is a diagram",
+            "report": "its result is an HTML page",
+            "watch": "it is interactive",
+            "up": "mcast ps --json describes the lab",
+        },
+    ),
+    "--quiet": (
+        lambda command: reads_site(command) or command.uses(r"\bProgressLine\("),
+        {"kernel list": "only kernel build, in the same module, shows progress"},
+    ),
+    "--all": (has_assumptions, {"watch": "it is interactive"}),
+    "--strict": (
+        has_assumptions,
+        dict.fromkeys(("check", "import", "read", "diagnose", "what-if"), NO_VERDICT)
+        | {"watch": "it is interactive"},
+    ),
+    "--kernel": (
+        lambda command: command.takes("backend"),
+        {"check": "it runs no backend"},
+    ),
+    "--junit": (compares_versions, {}),
+    "--markdown": (compares_versions, {}),
+    "--html": (compares_versions, {}),
+}
+"""Each option, with the condition under which it applies and the commands that may lack it nevertheless."""
+DECLARATIONS = {
+    "--json": options.json_option,
+    "--quiet": options.quiet_option,
+    "--all": options.all_option,
+    "--strict": options.strict_option,
+    "--junit": options.junit_option,
+    "--markdown": options.markdown_option,
+    "--html": options.html_option,
+    "--output": options.output_option,
+}
+OTHER_MEANINGS = {
+    ("down", "--all"): "it selects all labs",
+    ("what-if", "--all"): "it also lifts the limit on combinations, which --all-assumptions does not",
+    ("platforms", "--markdown"): "it is the released spelling of --print-markdown",
+}
+
+
+def test_walk_finds_every_command() -> None:
+    assert {name.split()[0] for name in subcommands()} == set(_COMMANDS)
+
+
+@pytest.mark.parametrize("flag", RULES)
+def test_commands_have_each_shared_option_that_applies(flag: str) -> None:
+    applies, exceptions = RULES[flag]
+    applicable = [command for command in subcommands().values() if applies(command)]
+
+    assert len(applicable) > len(exceptions)
+    assert {command.name for command in applicable if flag not in command.options} == set(exceptions)
+
+
+@pytest.mark.parametrize("flag", DECLARATIONS)
+def test_shared_option_has_the_same_spellings_and_type_everywhere(flag: str) -> None:
+    (shared,) = click.command()(DECLARATIONS[flag]()(lambda: None)).params
+    for command in subcommands().values():
+        option = command.options.get(flag)
+        if option is not None and (command.name, flag) not in OTHER_MEANINGS:
+            assert set(shared.opts) <= set(option.opts), command.name
+            assert (option.is_flag, option.type.name) == (shared.is_flag, shared.type.name), command.name
+
+
+def test_every_time_is_a_duration_and_every_platform_has_both_names() -> None:
+    not_times = {"--speed", "--pace"}
+    for command in subcommands().values():
+        for flag, option in command.options.items():
+            is_number = isinstance(option.type, click.types.FloatParamType) and flag not in not_times
+            is_time = option.name.endswith("_s") or re.search("TIME|SECONDS|DURATION", option.metavar or "")
+            if is_number or is_time:
+                assert isinstance(option.type, Duration), (command.name, flag)
+            if flag == "--platform":
+                assert isinstance(option.type, PlatformChoice), command.name
+
+
+@pytest.mark.parametrize(
+    ("text", "seconds"), [("5m", 300), ("250ms", 0.25), ("90", 90), ("0", 0), (".5", 0.5), ("1e3", 1000)]
+)
+def test_duration_accepts_units_and_plain_seconds(text: str, seconds: float) -> None:
+    assert Duration()(text) == seconds
+
+
+@pytest.mark.parametrize("text", ["-1", "nan", "5 minutes", "", "500ms", "0.9"])
+def test_duration_rejects_invalid_and_too_short_values(text: str) -> None:
+    with pytest.raises(click.BadParameter):
+        Duration(minimum_s=1)(text)
+
+
+def test_table_of_platform_names_matches_the_parsers() -> None:
+    for platform in PLATFORMS:
+        if platform.profile:
+            assert PLATFORM_PROFILES.get(platform.name, platform.name) == platform.profile
+
+
+@pytest.mark.parametrize(("name", "profile"), PLATFORM_PROFILES.items())
+def test_both_names_of_a_platform_select_the_same_platform(name: str, profile: str) -> None:
+    for command in subcommands().values():
+        if option := command.options.get("--platform"):
+            assert option.type(name) == option.type(profile), command.name
+    assert load_profile(name).name == profile
+    if name != "openvswitch":
+        assert parse_arguments(["--switch", profile]).switch == name
+
+
+def test_check_prints_valid_files_and_errors_as_json(scenario, mcast) -> None:
+    valid, invalid = scenario("valid", "first"), scenario("invalid", "first", result="perhaps")
+    ran = mcast("check", "--json", str(valid), str(invalid))
+
+    data = json.loads(ran.out)
+    assert ran.code is ExitCode.BAD_INPUT
+    assert [(file["file"], file["variants"][0]["variant"]) for file in data["files"]] == [
+        (str(valid), "first")
+    ]
+    assert {error["file"] for error in data["errors"]} == {str(invalid)}
+
+
+def test_json_is_short_for_the_json_format(scenario, mcast) -> None:
+    arguments = ("what-if", str(scenario("one", "first")), "--vary", "seed=1", "--no-cache")
+
+    assert json.loads(mcast(*arguments, "--json").out) == json.loads(
+        mcast(*arguments, "--format", "json").out
+    )
+    assert mcast(*arguments, "--json", "--format", "csv").code is ExitCode.BAD_INPUT
+
+
+def test_quiet_suppresses_the_progress_but_not_the_result(scenario, mcast, monkeypatch) -> None:
+    monkeypatch.setattr(progress, "_SILENT_S", 0.0)
+    arguments = ("what-if", str(scenario("one", "first")), "--vary", "seed=1", "--no-cache")
+    quiet, normal = mcast(*arguments, "-q"), mcast(*arguments)
+
+    assert (quiet.out, quiet.err) == (normal.out, "")
+    assert normal.err
+
+
+def test_kernel_conflicts_with_another_backend_in_every_command() -> None:
+    for command in subcommands().values():
+        if "--kernel" in command.options:
+            arguments = ["file", "--kernel", "6.12", "--backend", "model"]
+            if command.takes("sender"):
+                arguments += ["--from", "n1", "--to", "n2"]
+            with pytest.raises(click.UsageError, match="--kernel"):
+                command.command.main(arguments, standalone_mode=False)
