@@ -266,7 +266,7 @@ def test_a_silent_standby_member_of_a_transmit_balancing_bond_is_unverified():
         ("", "", (), "there is no corosync cluster"),
         (TWO_LINKS, "", ("--cluster", "rung"), 'unknown cluster "rung"'),
         (TWO_LINKS, "variants: {a: {}, b: {}}", (), "has 2 variants"),
-        (TWO_LINKS, "", ("--max-pause", "5"), "the unit is missing"),
+        (TWO_LINKS, "", ("--max-pause", "long"), "not a valid duration"),
     ],
 )
 def test_unusable_input_is_rejected(capsys, cluster, more, options, message):

@@ -336,7 +336,7 @@ def test_command_reports_the_coverage_of_a_pass(search):
         (["broken"], ExitCode.FAILED, "does not hold even without faults"),
         (["no-invariant"], ExitCode.BAD_INPUT, 'add an "expect" section'),
         (["recovers", "--window", "1s", "100s"], ExitCode.BAD_INPUT, "must end by 96 s"),
-        (["recovers", "--budget", "60"], ExitCode.BAD_INPUT, "the unit is missing"),
+        (["recovers", "--budget", "long"], ExitCode.BAD_INPUT, "not a valid duration"),
     ],
 )
 def test_command_explains_why_it_cannot_search(search, arguments, code, message):

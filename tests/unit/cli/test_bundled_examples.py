@@ -5,6 +5,7 @@ from pathlib import Path
 import click
 import pytest
 from multicast_harness import shipped
+from multicast_harness._internal.cli import cli
 from multicast_harness._internal.cli.shared.bundled import InputPath
 
 SITE = "examples/rollout/running"
@@ -32,3 +33,11 @@ def test_local_folder_takes_precedence_over_the_bundled_copy(convert, capsys):
 def test_path_without_a_bundled_copy_is_rejected(convert, path):
     with pytest.raises(click.BadParameter):
         convert(path)
+
+
+@pytest.mark.usefixtures("convert")
+@pytest.mark.parametrize("name", ["import", "read", "diagnose", "fix", "audit", "check-change", "rehearse"])
+def test_command_that_reads_a_site_finds_the_bundled_copy(name):
+    values = cli.get_command(None, name).make_context(name, [SITE]).params
+    path = values["old"] if "old" in values else values["files"][0]
+    assert Path(path) == shipped.folder("examples") / "rollout" / "running"

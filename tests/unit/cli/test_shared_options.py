@@ -15,6 +15,7 @@ from functools import cache
 import click
 import pytest
 from multicast_harness._internal.cli import _COMMANDS, cli
+from multicast_harness._internal.cli.configs.fix_inputs import _is_scenario
 from multicast_harness._internal.cli.review import merge
 from multicast_harness._internal.cli.setup.profiles import load_profile
 from multicast_harness._internal.cli.shared import options, progress
@@ -227,3 +228,15 @@ def test_kernel_conflicts_with_another_backend_in_every_command() -> None:
                 arguments += ["--from", "n1", "--to", "n2"]
             with pytest.raises(click.UsageError, match="--kernel"):
                 command.command.main(arguments, standalone_mode=False)
+
+
+def test_audit_does_not_turn_its_input_folder_into_scenarios(tmp_path, mcast) -> None:
+    earlier = tmp_path / ".harness" / "audit" / "finding.scenario.yaml"
+    earlier.parent.mkdir(parents=True)
+    earlier.touch()
+
+    assert not _is_scenario(str(tmp_path))
+    assert _is_scenario(str(earlier.parent))
+    ran = mcast("audit", str(tmp_path), "--write-scenarios", str(tmp_path / "found"))
+    assert ran.code is ExitCode.BAD_INPUT
+    assert "input folder" in ran.err

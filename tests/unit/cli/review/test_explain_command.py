@@ -110,12 +110,12 @@ def test_a_run_is_explained_from_its_folder(file, capsys, tmp_path):
             "no stream is sent to '239.192.3.2'; did you mean",
         ),
         (
-            ("{}::as-shipped", "--from", "n1", "--to", "n3", "--stream", "totem", "--at", "300"),
-            "the unit is missing; use 300s for seconds",
+            ("{}::as-shipped", "--from", "n1", "--to", "n3", "--stream", "totem", "--at", "soon"),
+            "is not a valid duration",
         ),
         (
             ("{}::as-shipped", "--from", "n1", "--to", "n3", "--stream", "totem", "--at", "6m"),
-            "6m is after the end of the scenario (320 s)",
+            "360 s is after the end of the scenario (320 s)",
         ),
         (("{}::as-shipped", "--from", "n1", "--to", "n3", "--backend", "modl"), "unknown backend 'modl'"),
         (("--from", "n1", "--to", "n3"), "specify a scenario file, or a run folder with --run"),
