@@ -18,7 +18,7 @@ from multicast_harness._internal.cli import _COMMANDS, cli
 from multicast_harness._internal.cli.configs.fix_inputs import _is_scenario
 from multicast_harness._internal.cli.review import merge
 from multicast_harness._internal.cli.setup.profiles import load_profile
-from multicast_harness._internal.cli.shared import options, progress
+from multicast_harness._internal.cli.shared import common, progress
 from multicast_harness._internal.cli.shared.value_types import Duration, PlatformChoice
 from multicast_harness._internal.diagnostics.collect.arguments import parse_arguments
 from multicast_harness._internal.errors import ExitCode
@@ -110,14 +110,14 @@ RULES: dict[str, tuple[Callable[[Subcommand], bool], dict[str, str]]] = {
 }
 """Each option, with the condition under which it applies and the commands that may lack it nevertheless."""
 DECLARATIONS = {
-    "--json": options.json_option,
-    "--quiet": options.quiet_option,
-    "--all": options.all_option,
-    "--strict": options.strict_option,
-    "--junit": options.junit_option,
-    "--markdown": options.markdown_option,
-    "--html": options.html_option,
-    "--output": options.output_option,
+    "--json": common.json_option,
+    "--quiet": common.quiet_option,
+    "--all": common.all_option,
+    "--strict": common.strict_option,
+    "--junit": common.junit_option,
+    "--markdown": common.markdown_option,
+    "--html": common.html_option,
+    "--output": common.output_option,
 }
 OTHER_MEANINGS = {
     ("down", "--all"): "it selects all labs",

@@ -19,8 +19,8 @@ import click
 import multicast_harness
 from multicast_harness._internal import streams
 from multicast_harness._internal.cli.shared.command_group import SuggestingGroup
+from multicast_harness._internal.cli.shared.common import QUIET, is_quiet
 from multicast_harness._internal.cli.shared.heartbeat import HEARTBEAT
-from multicast_harness._internal.cli.shared.options import QUIET, is_quiet
 from multicast_harness._internal.errors import ExitCode, HarnessError, HostError
 from multicast_harness._internal.terminal import fit_terminal
 

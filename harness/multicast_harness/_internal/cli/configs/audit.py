@@ -17,15 +17,8 @@ from multicast_harness._internal.api.auditing import audit
 from multicast_harness._internal.api.site_options import parse_site_options
 from multicast_harness._internal.cli.configs.audit_report import Report, format_data, format_html, format_text
 from multicast_harness._internal.cli.configs.fix_inputs import scenario_argument, without_temporary_path
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.bundled import InputPath
-from multicast_harness._internal.cli.shared.options import (
-    OUTPUT_FOLDER,
-    all_option,
-    html_option,
-    json_option,
-    quiet_option,
-    strict_option,
-)
 from multicast_harness._internal.cli.shared.prediction_options import PredictionOptions, prediction_options
 from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.cli.shared.selection import variants
@@ -81,19 +74,19 @@ Exit codes:
     show_default=True,
     help="Output format.",
 )
-@json_option()
-@html_option()
+@common.json_option()
+@common.html_option()
 @click.option(
     "--write-scenarios",
     "--scenarios",
     "folder",
-    type=OUTPUT_FOLDER,
+    type=common.OUTPUT_FOLDER,
     metavar="DIR",
     help="The folder for the scenarios that reproduce the findings. Defaults to .harness/audit/NAME.",
 )
-@strict_option()
-@all_option()
-@quiet_option()
+@common.strict_option()
+@common.all_option()
+@common.quiet_option()
 @prediction_options
 def command(  # noqa: PLR0913  one parameter per option
     *,

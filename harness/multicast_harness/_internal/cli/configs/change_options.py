@@ -10,15 +10,7 @@ from typing import Generic, TypeVar
 
 import click
 
-from multicast_harness._internal.cli.shared.options import (
-    all_option,
-    html_option,
-    json_option,
-    junit_option,
-    markdown_option,
-    quiet_option,
-    strict_option,
-)
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.site_options import site_options
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.output import Kind, check_output, write_output
@@ -44,13 +36,13 @@ _OPTIONS = (
         is_flag=True,
         help="Accept a loss of redundancy, such as one of two corosync links, but not an outage.",
     ),
-    strict_option(),
-    all_option(help="List all unverified lines and assumptions."),
-    json_option(),
-    quiet_option(),
-    markdown_option(),
-    junit_option(),
-    html_option(),
+    common.strict_option(),
+    common.all_option(help="List all unverified lines and assumptions."),
+    common.json_option(),
+    common.quiet_option(),
+    common.markdown_option(),
+    common.junit_option(),
+    common.html_option(),
 )
 
 

@@ -6,7 +6,7 @@ import json
 
 import click
 
-from multicast_harness._internal.cli.shared.options import json_option
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.selection import variants
 from multicast_harness._internal.cli.shared.value_types import PlatformChoice
 from multicast_harness._internal.errors import ExitCode
@@ -37,7 +37,7 @@ Examples:
 @click.argument("file", metavar="FILE[::VARIANT]")
 @click.option("--switch", "only", metavar="NAME", default="", help="Print the commands for this switch only.")
 @click.option("--platform", type=PlatformChoice(data.switches), help="Use this platform's command syntax.")
-@json_option(help="Print the steps as JSON.")
+@common.json_option(help="Print the steps as JSON.")
 def command(file: str, only: str, platform: str | None, wants_json: bool) -> ExitCode:
     """Print the configuration commands for each variant."""
     chosen = variants((file,), ())

@@ -15,15 +15,10 @@ from multicast_harness._internal.api.fixing import find_fix, verify_fix
 from multicast_harness._internal.api.site_options import parse_site_options
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.cli.configs.fix_inputs import scenario_argument, without_temporary_path
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.assumption_options import alternatives_option
 from multicast_harness._internal.cli.shared.bundled import InputPath
 from multicast_harness._internal.cli.shared.kernel_option import kernel_option
-from multicast_harness._internal.cli.shared.options import (
-    all_option,
-    json_option,
-    quiet_option,
-    strict_option,
-)
 from multicast_harness._internal.cli.shared.prediction_options import PredictionOptions, prediction_options
 from multicast_harness._internal.cli.shared.progress import ProgressLine, announce
 from multicast_harness._internal.cli.shared.results import most_severe
@@ -114,12 +109,12 @@ lab refutes the fix. It is 5 if --write-fix is given but no fix can be written.
     type=PlatformChoice(data.switches),
     help="Use this platform's command syntax for switches whose profile has no platform.",
 )
-@json_option(help="Print a JSON object, or a list of objects.")
+@common.json_option(help="Print a JSON object, or a list of objects.")
 @write_fix_option
-@strict_option()
-@all_option()
+@common.strict_option()
+@common.all_option()
 @alternatives_option
-@quiet_option()
+@common.quiet_option()
 @prediction_options
 def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     files: tuple[str, ...],

@@ -14,13 +14,8 @@ import click
 from multicast_harness._internal.api.importing import draft_network, imported_text, read_inputs, valid_network
 from multicast_harness._internal.api.site_options import parse_site_options
 from multicast_harness._internal.assumptions import MAX_SHOWN, summarize
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.bundled import InputPath
-from multicast_harness._internal.cli.shared.options import (
-    all_option,
-    json_option,
-    output_option,
-    quiet_option,
-)
 from multicast_harness._internal.cli.shared.site_options import site_options
 from multicast_harness._internal.errors import ExitCode, Problem, ScenarioError
 from multicast_harness._internal.files import is_stream
@@ -102,7 +97,7 @@ Examples:
 
 @click.command(name="import", help=_EXAMPLES)
 @click.argument("files", type=InputPath(readable=False), metavar="FILE...", nargs=-1, required=True)
-@output_option("--write-scenario", help="Write the output to this file.")
+@common.output_option("--write-scenario", help="Write the output to this file.")
 @site_options("vlan", "platform", "profile", "fencing")
 @click.option(
     "--lines",
@@ -110,9 +105,9 @@ Examples:
     type=click.Choice(list(_LINE_STATUSES)),
     help="List the input lines that have this status.",
 )
-@json_option(help="Print the parsed device configurations as JSON.")
-@all_option()
-@quiet_option()
+@common.json_option(help="Print the parsed device configurations as JSON.")
+@common.all_option()
+@common.quiet_option()
 def command(
     files: tuple[str, ...],
     output: Path | None,

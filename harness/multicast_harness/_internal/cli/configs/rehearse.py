@@ -17,12 +17,8 @@ from multicast_harness._internal.cli.configs.change_options import (
     usage_errors,
     warn_of_unused_acceptances,
 )
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.bundled import InputPath
-from multicast_harness._internal.cli.shared.options import (
-    OUTPUT_FOLDER,
-    report_unwritten,
-    write_scenario_option,
-)
 from multicast_harness._internal.cli.shared.progress import ProgressLine, announce
 from multicast_harness._internal.cli.shared.value_types import Duration
 from multicast_harness._internal.errors import ExitCode
@@ -107,11 +103,11 @@ Exit codes:
 @click.option(
     "--write-steps",
     "steps_folder",
-    type=OUTPUT_FOLDER,
+    type=common.OUTPUT_FOLDER,
     metavar="DIR",
     help="Write the commands and files of a safe procedure, with a subfolder for each step.",
 )
-@write_scenario_option(help="Save the rehearsal as a scenario, which pytest can run.")
+@common.write_scenario_option(help="Save the rehearsal as a scenario, which pytest can run.")
 def command(
     *,
     no_lab: bool,
@@ -203,12 +199,12 @@ def _reports(markdown: Path | None, junit: Path | None, html: Path | None) -> li
 
 def _report_incomplete(path: Path | None, content: str) -> None:
     if path is not None:
-        report_unwritten(path, content, "the rehearsal is incomplete")
+        common.report_unwritten(path, content, "the rehearsal is incomplete")
 
 
 def _write_steps(result: Rehearsal, folder: Path) -> None:
     if result.safe_runbook is None:
-        report_unwritten(folder, "runbook", "no procedure is safe")
+        common.report_unwritten(folder, "runbook", "no procedure is safe")
     else:
         result.write_steps(folder)
 

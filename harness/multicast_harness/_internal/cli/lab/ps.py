@@ -8,7 +8,7 @@ from typing import Any
 
 import click
 
-from multicast_harness._internal.cli.shared.options import json_option
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.engine.control import addresses, client
 from multicast_harness._internal.engine.control.addresses import NoLabError
 from multicast_harness._internal.errors import ExitCode
@@ -18,7 +18,7 @@ _HEAD = ("LAB", "SCENARIO", "AGE", "SPEED", "NODES", "SWITCHES")
 
 
 @click.command(name="ps")
-@json_option(help="Print the result as a JSON list.")
+@common.json_option(help="Print the result as a JSON list.")
 def command(wants_json: bool) -> ExitCode:
     """List your persistent labs, including those started by `mcast up` and those left running after a run."""
     found: list[dict[str, Any]] = []

@@ -8,11 +8,11 @@ from dataclasses import replace
 
 import click
 
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.heartbeat import HEARTBEAT
 from multicast_harness._internal.cli.shared.host_control_option import host_control_option
 from multicast_harness._internal.cli.shared.kernel_option import kernel_option
 from multicast_harness._internal.cli.shared.lab_options import usage_hints
-from multicast_harness._internal.cli.shared.options import quiet_option
 from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.cli.shared.selection import check_backend, variants
 from multicast_harness._internal.engine.control import addresses
@@ -42,9 +42,7 @@ Examples:
 @click.command(name="up", help=_EXAMPLES)
 @click.argument("file", metavar="FILE[::VARIANT]")
 @click.option("--name", help="Name of the lab. Defaults to the name of the scenario file.")
-@click.option(
-    "--speed", type=click.FloatRange(1, 1000), help="Override the scenario's time compression factor."
-)
+@common.speed_option()
 @click.option("--delays", is_flag=True, help="Build links that can delay frames as well as drop them.")
 @click.option("--backend", default=backends.DEFAULT, show_default=True, help="Backend that builds the lab.")
 @kernel_option
@@ -54,7 +52,7 @@ Examples:
     help="Stay in the foreground, and stop the lab on Ctrl-C or when the terminal closes.",
 )
 @host_control_option
-@quiet_option()
+@common.quiet_option()
 def command(
     file: str,
     name: str | None,

@@ -13,19 +13,12 @@ import click
 
 from multicast_harness._internal.api.diagnosing import DEFAULT_WITHIN_S, diagnose_case
 from multicast_harness._internal.cli.live.read import file_lines, painter, report_unrecognised
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.bundled import InputPath
 from multicast_harness._internal.cli.shared.notices import (
     REPLICA_LIMITS,
     note_missing_kernel,
     show_preliminary,
-)
-from multicast_harness._internal.cli.shared.options import (
-    all_option,
-    html_option,
-    json_option,
-    quiet_option,
-    report_unwritten,
-    write_scenario_option,
 )
 from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.cli.shared.site_options import diagnosed_flow_option, site_options
@@ -74,8 +67,8 @@ Examples:
 @click.argument("files", type=InputPath(readable=False), metavar="BUNDLE...", nargs=-1, required=True)
 @diagnosed_flow_option(has_needs=True)
 @site_options("platform", "vlan", "profile", "fencing", "ignore_needs")
-@html_option()
-@write_scenario_option(
+@common.html_option()
+@common.write_scenario_option(
     help="Write a scenario with the fault and the fix as variants, for a verified fix or a hypothesis."
 )
 @write_fix_option
@@ -96,9 +89,9 @@ Examples:
     help="Time for the experiments on a replica. The report then contains the findings so far.",
 )
 @click.option("--no-lab", is_flag=True, help="Do not restore the site in a replica.")
-@json_option()
-@all_option(help="List all causes, events, assumptions and facts.")
-@quiet_option()
+@common.json_option()
+@common.all_option(help="List all causes, events, assumptions and facts.")
+@common.quiet_option()
 def command(  # noqa: PLR0913  one parameter per option
     *,
     files: tuple[str, ...],
@@ -202,7 +195,7 @@ def _write_scenario(case: Case, path: Path, inputs: list[Path]) -> bool:
     try:
         text = case.as_scenario()
     except NoScenarioError as error:
-        report_unwritten(path, "scenario", error)
+        common.report_unwritten(path, "scenario", error)
         return False
     write_output(path, text, SCENARIO, inputs=inputs, option="--scenario")
     click.echo(f"wrote {path}", err=True)

@@ -14,8 +14,8 @@ from dataclasses import replace
 import click
 
 from multicast_harness._internal.assumptions import MAX_SHOWN, Assumption, summarize
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.bundled import InputPath
-from multicast_harness._internal.cli.shared.options import all_option, json_option, quiet_option
 from multicast_harness._internal.cli.shared.site_options import diagnosed_flow_option
 from multicast_harness._internal.diagnostics.diagnosis import Cause, Evidence
 from multicast_harness._internal.diagnostics.diagnosis.facts import Members
@@ -68,9 +68,9 @@ Examples:
 @click.command(name="read", help=_EXAMPLES)
 @click.argument("files", type=InputPath(readable=False), metavar="FILE...", nargs=-1, required=True)
 @diagnosed_flow_option(has_needs=False)
-@json_option()
-@all_option(help="List all facts, causes and unexplained lines.")
-@quiet_option()
+@common.json_option()
+@common.all_option(help="List all facts, causes and unexplained lines.")
+@common.quiet_option()
 def command(
     files: tuple[str, ...], wants_json: bool, show_all: bool, flows: tuple[str, ...] = ()
 ) -> ExitCode:

@@ -9,8 +9,8 @@ import click
 
 from multicast_harness._internal.analysis.explanation import lines
 from multicast_harness._internal.api.explaining import explain_run
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.kernel_option import kernel_option
-from multicast_harness._internal.cli.shared.options import json_option
 from multicast_harness._internal.cli.shared.selection import Overrides, plans, split, variants
 from multicast_harness._internal.cli.shared.value_types import Duration
 from multicast_harness._internal.engine.runner import backends, plan_file
@@ -53,12 +53,12 @@ Examples:
     help="Backend that runs the scenario.",
 )
 @kernel_option
-@click.option("--seed", type=int, help="Override the scenario's random seed.")
+@common.seed_option()
 @click.option(
     "--run", "folder", type=click.Path(exists=True, file_okay=False, path_type=Path),
     help="Explain the run in this folder.",
 )  # fmt: skip
-@json_option()
+@common.json_option()
 def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     file: str | None,
     sender: str,

@@ -8,7 +8,7 @@ from pathlib import Path
 import click
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.cli.shared.options import all_option, json_option, strict_option
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.results import Results
 from multicast_harness._internal.cli.shared.selection import variants
 from multicast_harness._internal.engine.runner import plan_file
@@ -43,9 +43,9 @@ Examples:
     type=click.Path(exists=True, dir_okay=False, path_type=Path),
     help="Read the expectations from this file instead of the scenario file that was run.",
 )
-@json_option()
-@strict_option()
-@all_option()
+@common.json_option()
+@common.strict_option()
+@common.all_option()
 def command(
     run: Path, other: str | None, scenario: Path | None, wants_json: bool, strict: bool, show_all: bool
 ) -> ExitCode:

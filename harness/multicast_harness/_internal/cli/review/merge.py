@@ -12,14 +12,8 @@ from typing import Any
 
 import click
 
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.inputs import beside, run_inputs
-from multicast_harness._internal.cli.shared.options import (
-    all_option,
-    json_option,
-    junit_option,
-    output_option,
-    strict_option,
-)
 from multicast_harness._internal.cli.shared.results import format_counts, most_severe
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.output import is_same_file
@@ -60,15 +54,15 @@ Examples:
     required=True,
     type=click.Path(exists=True, file_okay=False, path_type=Path),
 )
-@output_option(help="HTML report to write. Defaults to report.html in DIR.")
-@junit_option("xml", help="JUnit file to write. Defaults to junit.xml in DIR.")
+@common.output_option(help="HTML report to write. Defaults to report.html in DIR.")
+@common.junit_option("xml", help="JUnit file to write. Defaults to junit.xml in DIR.")
 @click.option(
     "--durations", "durations_file", type=click.Path(dir_okay=False, path_type=Path), metavar="FILE",
     help="Record the duration of each run in this file, for use with --durations in later sharded runs.",
 )  # fmt: skip
-@strict_option(help="Exit with code 7 if a scenario was skipped or depends on assumptions.")
-@all_option()
-@json_option(help="Print the merged results as one JSON object.")
+@common.strict_option(help="Exit with code 7 if a scenario was skipped or depends on assumptions.")
+@common.all_option()
+@common.json_option(help="Print the merged results as one JSON object.")
 def command(
     folders: tuple[Path, ...],
     output: Path | None,

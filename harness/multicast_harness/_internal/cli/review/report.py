@@ -10,8 +10,8 @@ from typing import Any
 
 import click
 
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.inputs import beside, run_inputs
-from multicast_harness._internal.cli.shared.options import output_option, quiet_option
 from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.engine.runner.attempts import is_superseded
 from multicast_harness._internal.engine.runner.folder import RECORDS
@@ -75,7 +75,7 @@ class _Report(click.Command):
     required=True,
     type=click.Path(exists=True, file_okay=False, path_type=Path),
 )
-@output_option(help="File to write. Defaults to report.html in the folder that contains the runs.")
+@common.output_option(help="File to write. Defaults to report.html in the folder that contains the runs.")
 @click.option(
     "--reader", "--for", "reader", type=click.Choice(("engineer", "customer")), default="engineer",
     show_default=True,
@@ -84,7 +84,7 @@ class _Report(click.Command):
 @click.option(
     "--mask", "wants_mask", is_flag=True, help="Replace names, addresses and free text with placeholders."
 )
-@quiet_option()
+@common.quiet_option()
 def command(runs: tuple[Path, ...], output: Path | None, reader: str, wants_mask: bool) -> ExitCode:
     """Write an HTML report for the given run folders."""
     file = output or beside(runs, "report.html")

@@ -13,6 +13,7 @@ import click
 from multicast_harness._internal.analysis.observations.record import read
 from multicast_harness._internal.analysis.verdicts.judge import judge
 from multicast_harness._internal.api.inspecting import inspector_for
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.kernel_option import kernel_option
 from multicast_harness._internal.cli.shared.results import Results
 from multicast_harness._internal.cli.shared.selection import Overrides, plans, variants, warn
@@ -58,19 +59,14 @@ Examples:
     "--backend", default=backends.DEFAULT, show_default=True, help="Backend that runs the scenario."
 )
 @kernel_option
-@click.option("--seed", type=int, help="Override the scenario's random seed.")
-@click.option(
-    "--speed", type=click.FloatRange(1, 1000), help="Override the scenario's time compression factor."
-)
+@common.seed_option()
+@common.speed_option()
 @click.option(
     "--pace",
     type=click.FloatRange(0.1, 1000),
     help="Playback speed, in seconds of the recorded run per real second.",
 )
-@click.option(
-    "--folder", type=click.Path(file_okay=False, path_type=Path), default=DEFAULT_PARENT, show_default=True,
-    help="Where to create the run folder.",
-)  # fmt: skip
+@common.folder_option(default=DEFAULT_PARENT, show_default=True)
 @click.option("--plain", is_flag=True, help="Print one line per event, even when output is a terminal.")
 def command(
     what: str,

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import click
 
-from multicast_harness._internal.cli.shared.options import all_option, is_quiet, json_option, quiet_option
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.selection import find_scenario_files, warn
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.limit_locations import check_supported
@@ -50,9 +50,9 @@ Examples:
 @click.option(
     "--backend", default=backends.DEFAULT, show_default=True, help="Check against this backend's limits."
 )
-@json_option(help="Print the valid files and the errors as a JSON object.")
-@quiet_option(help="Show only errors.")
-@all_option()
+@common.json_option(help="Print the valid files and the errors as a JSON object.")
+@common.quiet_option(help="Show only errors.")
+@common.all_option()
 def command(paths: tuple[Path, ...], backend: str, wants_json: bool, show_all: bool) -> ExitCode:
     """Validate the given scenario files and the scenario files in the given folders."""
     problems: list[Problem] = []
@@ -67,7 +67,7 @@ def command(paths: tuple[Path, ...], backend: str, wants_json: bool, show_all: b
             continue
         if wants_json:
             valid.append({"file": file, "variants": [_variant_data(plan) for plan in plans]})
-        elif not is_quiet():
+        elif not common.is_quiet():
             names = ", ".join(plan.variant for plan in plans)
             click.echo(fit_terminal(f"{file}: ok ({names})"))
             _print_disconnections(plans)

@@ -9,8 +9,8 @@ from tempfile import TemporaryDirectory
 
 import click
 
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.inputs import run_inputs
-from multicast_harness._internal.cli.shared.options import output_option
 from multicast_harness._internal.cli.shared.selection import Overrides, plans, split, variants
 from multicast_harness._internal.cli.shared.value_types import Duration
 from multicast_harness._internal.engine.runner import plan_file
@@ -48,7 +48,7 @@ _STDOUT = Path("-")
 
 @click.command(name="draw", help=_EXAMPLES)
 @click.argument("file", metavar="FILE[::VARIANT]")
-@output_option(default=_STDOUT, help="Write to this file instead of standard output.")
+@common.output_option(default=_STDOUT, help="Write to this file instead of standard output.")
 @click.option(
     "--format", "form", type=click.Choice(list(_WRITERS)), help="Output format. Overrides the file extension."
 )

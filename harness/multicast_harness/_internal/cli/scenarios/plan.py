@@ -6,7 +6,7 @@ import json
 
 import click
 
-from multicast_harness._internal.cli.shared.options import json_option
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.selection import Overrides, plans, variants
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.plan.serialize.text import as_json, describe
@@ -23,8 +23,8 @@ Examples:
 
 @click.command(name="plan", help=_EXAMPLES)
 @click.argument("files", metavar="FILE[::VARIANT]...", nargs=-1, required=True)
-@click.option("--variant", "names", multiple=True, help="Select only this variant. Can be repeated.")
-@json_option(help="Print a JSON object, or a list of objects.")
+@common.variant_option()
+@common.json_option(help="Print a JSON object, or a list of objects.")
 def command(files: tuple[str, ...], names: tuple[str, ...], wants_json: bool) -> ExitCode:
     """Print the plan of each selected scenario variant."""
     found = plans(variants(files, names), Overrides())

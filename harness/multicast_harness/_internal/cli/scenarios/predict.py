@@ -9,17 +9,11 @@ from pathlib import Path
 
 import click
 
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.assumption_options import (
     alternatives_option,
     alternatives_tester,
     no_cache_option,
-)
-from multicast_harness._internal.cli.shared.options import (
-    all_option,
-    is_quiet,
-    json_option,
-    quiet_option,
-    strict_option,
 )
 from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.cli.shared.results import Results
@@ -48,20 +42,14 @@ Examples:
 
 @click.command(name="predict", help=_EXAMPLES)
 @click.argument("files", metavar="FILE[::VARIANT]...", nargs=-1, required=True)
-@click.option("--variant", "names", multiple=True, help="Select only this variant. Can be repeated.")
-@click.option("--seed", type=int, help="Override the scenario's random seed.")
-@click.option(
-    "--speed", type=click.FloatRange(1, 1000), help="Override the scenario's time compression factor."
-)
-@click.option(
-    "--folder",
-    type=click.Path(file_okay=False, path_type=Path),
-    help="Create run folders in this folder. By default, no run folders are created.",
-)
-@json_option(help="Print a JSON object, or a list of objects.")
-@quiet_option(help="Print no progress, and only the results that did not pass.")
-@strict_option()
-@all_option()
+@common.variant_option()
+@common.seed_option()
+@common.speed_option()
+@common.folder_option(help="Create run folders in this folder. By default, no run folders are created.")
+@common.json_option(help="Print a JSON object, or a list of objects.")
+@common.quiet_option(help="Print no progress, and only the results that did not pass.")
+@common.strict_option()
+@common.all_option()
 @alternatives_option
 @no_cache_option
 def command(  # noqa: PLR0913, PLR0917  one parameter for each option
@@ -78,7 +66,7 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
 ) -> ExitCode:
     """Predict the selected variants."""
     chosen = plans(variants(files, names), Overrides(seed=seed, speed=speed))
-    quiet = is_quiet()
+    quiet = common.is_quiet()
     if not quiet:
         warn(chosen)
 

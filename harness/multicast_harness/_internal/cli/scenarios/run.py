@@ -12,6 +12,7 @@ import click
 
 from multicast_harness._internal.api.inspecting import inspector_for
 from multicast_harness._internal.cli.scenarios.run_records import RunBookkeeper, parse_shard_option
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.assumption_options import (
     alternatives_option,
     alternatives_tester,
@@ -19,15 +20,6 @@ from multicast_harness._internal.cli.shared.assumption_options import (
 )
 from multicast_harness._internal.cli.shared.host_control_option import host_control_option
 from multicast_harness._internal.cli.shared.kernel_option import kernel_option
-from multicast_harness._internal.cli.shared.options import (
-    all_option,
-    html_option,
-    is_quiet,
-    json_option,
-    junit_option,
-    quiet_option,
-    strict_option,
-)
 from multicast_harness._internal.cli.shared.other_hosts import (
     allow_other_hosts_option,
     can_prompt,
@@ -96,7 +88,7 @@ def _check_junit_option(_context: click.Context, _option: click.Parameter, file:
 
 @click.command(name="run", help=_EXAMPLES)
 @click.argument("files", metavar="FILE[::VARIANT]...", nargs=-1, required=True)
-@click.option("--variant", "names", multiple=True, help="Select only this variant. Can be repeated.")
+@common.variant_option()
 @click.option(
     "--backend", default=backends.DEFAULT, show_default=True, help="Backend that runs the scenario."
 )
@@ -106,10 +98,8 @@ def _check_junit_option(_context: click.Context, _option: click.Parameter, file:
     help="Also run each variant on this backend, and fail if the results differ. "
     "One of the two backends must be the model.",
 )  # fmt: skip
-@click.option("--seed", type=int, help="Override the scenario's random seed.")
-@click.option(
-    "--speed", type=click.FloatRange(1, 1000), help="Override the scenario's time compression factor."
-)
+@common.seed_option()
+@common.speed_option()
 @click.option("--hold", is_flag=True, help="Keep the lab running after the run, until you press Ctrl-C.")
 @click.option(
     "--pcap",
@@ -118,12 +108,9 @@ def _check_junit_option(_context: click.Context, _option: click.Parameter, file:
     multiple=True,
     help="Capture the traffic on this port. Can be repeated.",
 )
-@click.option(
-    "--folder", type=click.Path(file_okay=False, path_type=Path), default=DEFAULT_PARENT, show_default=True,
-    help="Where to create the run folders.",
-)  # fmt: skip
-@html_option(callback=_check_html_option)
-@junit_option(callback=_check_junit_option)
+@common.folder_option(default=DEFAULT_PARENT, show_default=True)
+@common.html_option(callback=_check_html_option)
+@common.junit_option(callback=_check_junit_option)
 @click.option(
     "--shard", metavar="NUMBER/TOTAL", callback=parse_shard_option,
     help="Split the runs into TOTAL shards of similar duration, one per CI job, and run shard NUMBER.",
@@ -132,9 +119,9 @@ def _check_junit_option(_context: click.Context, _option: click.Parameter, file:
     "--durations", type=click.Path(dir_okay=False, path_type=Path), metavar="FILE",
     help="File of previous run durations. It is read with --shard, and written without --shard.",
 )  # fmt: skip
-@json_option(help="Print a JSON object, or a list of objects.")
+@common.json_option(help="Print a JSON object, or a list of objects.")
 @click.option("--jobs", type=click.IntRange(1), help="Maximum number of labs to run in parallel.")
-@quiet_option(help="Print no progress, and only the results that did not pass.")
+@common.quiet_option(help="Print no progress, and only the results that did not pass.")
 @click.option(
     "--allow-programs",
     is_flag=True,
@@ -152,8 +139,8 @@ def _check_junit_option(_context: click.Context, _option: click.Parameter, file:
     help="Time to listen for other hosts on the real switch before each run.",
 )  # fmt: skip
 @allow_other_hosts_option
-@strict_option()
-@all_option()
+@common.strict_option()
+@common.all_option()
 @alternatives_option
 @no_cache_option
 def command(  # noqa: C901, PLR0913, PLR0917  one parameter for each option
@@ -184,7 +171,7 @@ def command(  # noqa: C901, PLR0913, PLR0917  one parameter for each option
     allow_other_hosts: bool = False,
 ) -> ExitCode:
     """Run the selected variants."""
-    quiet = is_quiet()
+    quiet = common.is_quiet()
     for option, name in (("--backend", backend), ("--compare", compare or backend)):
         if not backends.is_known(name):
             raise click.BadParameter(str(backends.UnknownBackendError(name)), param_hint=option)

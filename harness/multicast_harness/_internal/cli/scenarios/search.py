@@ -4,21 +4,15 @@ from __future__ import annotations
 
 import json
 import sys
-from pathlib import Path
 from typing import Any
 
 import click
 
 from multicast_harness._internal.api.searching import search_faults
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.host_control_option import host_control_option
 from multicast_harness._internal.cli.shared.kernel_option import kernel_option
 from multicast_harness._internal.cli.shared.notices import note_missing_kernel
-from multicast_harness._internal.cli.shared.options import (
-    all_option,
-    json_option,
-    quiet_option,
-    strict_option,
-)
 from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.cli.shared.value_types import Duration
 from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
@@ -84,20 +78,17 @@ _COUNT = click.IntRange(1)
     "--shrink-schedules", type=click.IntRange(0), metavar="N", default=Budget().shrink_schedules,
     show_default=True, help="Maximum number of runs for shrinking.",
 )  # fmt: skip
-@click.option("--seed", type=int, help="Override the scenario's seed, which determines the schedules.")
+@common.seed_option(help="Override the scenario's seed, which determines the schedules.")
 @click.option("--backend", metavar="NAME", help="The default is model, or virtual if there are programs.")
 @kernel_option
 @click.option("--save/--no-save", default=True, help="Whether to save the minimal failure.")
-@click.option(
-    "--folder", type=click.Path(file_okay=False, path_type=Path), default=DEFAULT_PARENT, show_default=True,
-    help="Where to create the run folders.",
-)  # fmt: skip
+@common.folder_option(default=DEFAULT_PARENT, show_default=True)
 @click.option("--allow-programs", is_flag=True, help="Run the scenario's programs, with your permissions.")
 @host_control_option
-@json_option(help="Print a JSON object.")
-@strict_option()
-@all_option()
-@quiet_option()
+@common.json_option(help="Print a JSON object.")
+@common.strict_option()
+@common.all_option()
+@common.quiet_option()
 def command(*, wants_json: bool, strict: bool, show_all: bool, **options: Any) -> ExitCode:
     """Run the search and print its result."""
     faults = Faults(**{name: options.pop(name) for name in Faults.__dataclass_fields__})

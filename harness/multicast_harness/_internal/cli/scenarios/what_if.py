@@ -8,7 +8,7 @@ import sys
 
 import click
 
-from multicast_harness._internal.cli.shared.options import json_option, quiet_option
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.prediction_options import PredictionOptions, prediction_options
 from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.cli.shared.selection import variants
@@ -73,8 +73,8 @@ show "refused" and the exit code is 4.
     show_default=True,
     help="Output format.",
 )
-@json_option()
-@quiet_option()
+@common.json_option()
+@common.quiet_option()
 @click.option(
     "--all", "wants_all", is_flag=True,
     help=f"List every assumption, and allow more than {MAX_COMBINATIONS} combinations.",

@@ -18,7 +18,7 @@ from random import Random
 import click
 
 from multicast_harness._internal.cli.setup.profiles import describe_value, load_profile
-from multicast_harness._internal.cli.shared.options import json_option, output_option, quiet_option
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.other_hosts import allow_other_hosts_option, confirmation
 from multicast_harness._internal.cli.shared.progress import ProgressLine, announce
 from multicast_harness._internal.cli.shared.value_types import Duration
@@ -84,7 +84,7 @@ def _subnet(text: str) -> IPv4Network:
     show_default=True,
     help="The profile to compare with, which also supplies the values that are not measured.",
 )
-@output_option(help=f"The file to write. The default is MODEL{profiles.SUFFIX}.")
+@common.output_option(help=f"The file to write. The default is MODEL{profiles.SUFFIX}.")
 @click.option("--overwrite", is_flag=True, help="Replace the output file if it exists.")
 @click.option("--own-querier", is_flag=True, help="State that any queries come from the switch itself.")
 @click.option(
@@ -111,8 +111,8 @@ def _subnet(text: str) -> IPv4Network:
     help="A MAC address of the switch itself, which does not count as another host. Can be repeated.",
 )
 @allow_other_hosts_option
-@json_option(help="Print the results as a JSON object.")
-@quiet_option()
+@common.json_option(help="Print the results as a JSON object.")
+@common.quiet_option()
 def command(  # noqa: PLR0913  one parameter per option
     *,
     interfaces: tuple[str, ...],

@@ -7,7 +7,7 @@ from dataclasses import asdict
 
 import click
 
-from multicast_harness._internal.cli.shared.options import json_option
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.engine.host_checks import Finding, run_host_checks
 from multicast_harness._internal.engine.readiness import assess_uses
 from multicast_harness._internal.errors import ExitCode
@@ -29,7 +29,7 @@ Examples:
 
 
 @click.command(name="doctor", help=_EXAMPLES)
-@json_option(help="Print the result as a JSON list.")
+@common.json_option(help="Print the result as a JSON list.")
 def command(wants_json: bool) -> ExitCode:
     """Check this host."""
     checks = run_host_checks()

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import click
 
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.command_group import SuggestingGroup
-from multicast_harness._internal.cli.shared.options import quiet_option
 from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.engine.kernels import building, cache
 from multicast_harness._internal.errors import ExitCode
@@ -43,7 +43,7 @@ def command() -> None:
 @click.option(
     "--jobs", type=click.IntRange(1), help="Number of parallel compile jobs. Defaults to one per core."
 )
-@quiet_option()
+@common.quiet_option()
 def build(source: Path | None, jobs: int | None) -> ExitCode:
     """Build a kernel and store it in your cache. This takes about 20 CPU-minutes.
 

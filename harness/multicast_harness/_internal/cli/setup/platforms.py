@@ -13,7 +13,7 @@ import click
 
 from multicast_harness._internal.analysis.observations.record import read
 from multicast_harness._internal.cli.setup.profiles import load_profile
-from multicast_harness._internal.cli.shared.options import json_option, quiet_option
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.pool import Pool
@@ -60,14 +60,14 @@ Examples:
     is_flag=True,
     help="Print a Markdown table, as in docs/reference/platforms.md.",
 )
-@json_option(help="Print the results as a JSON list of objects.")
+@common.json_option(help="Print the results as a JSON list of objects.")
 @click.option("--jobs", type=click.IntRange(1), help="Maximum number of labs to run in parallel.")
 @click.option(
     "--keep",
     type=click.Path(file_okay=False, path_type=Path),
     help="Keep the scenario files and runs in this folder.",
 )
-@quiet_option()
+@common.quiet_option()
 def command(
     names: tuple[str, ...], wants_markdown: bool, wants_json: bool, jobs: int | None, keep: Path | None
 ) -> ExitCode:

@@ -12,7 +12,7 @@ from textwrap import wrap
 
 import click
 
-from multicast_harness._internal.cli.shared.options import json_option
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.scenario import profiles
 from multicast_harness._internal.scenario.profiles import Profile
@@ -81,7 +81,7 @@ The verified, not verified and inherited columns show the number of values with 
 
 @click.command(name="profiles", help=_EXAMPLES)
 @click.argument("name", metavar="[NAME]", required=False)
-@json_option(help="Print a JSON list, or a JSON object if NAME is given.")
+@common.json_option(help="Print a JSON list, or a JSON object if NAME is given.")
 @click.option(
     "--yaml",
     "wants_yaml",

@@ -5,7 +5,7 @@ from __future__ import annotations
 import click
 
 from multicast_harness import shipped
-from multicast_harness._internal.cli.shared.options import json_option
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.errors import ExitCode
 
 _EXAMPLES = """Print the yaml-language-server comment that points editors to the schema for scenario files.
@@ -24,7 +24,7 @@ Examples:
 
 @click.command(name="schema", help=_EXAMPLES)
 @click.argument("kind", type=click.Choice(["scenario", "topology", "profile"]), default="scenario")
-@json_option(help="Print the schema itself.")
+@common.json_option(help="Print the schema itself.")
 def command(kind: str, wants_json: bool) -> ExitCode:
     """Print the modeline or the schema."""
     file = shipped.folder("schema") / f"{kind}.schema.json"

@@ -13,8 +13,8 @@ from typing import TextIO, assert_never
 
 import click
 
+from multicast_harness._internal.cli.shared.common import is_quiet
 from multicast_harness._internal.cli.shared.heartbeat import HEARTBEAT
-from multicast_harness._internal.cli.shared.options import is_quiet
 from multicast_harness._internal.engine.runner.events import (
     Event,
     Finished,

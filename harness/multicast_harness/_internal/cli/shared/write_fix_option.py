@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from multicast_harness._internal.cli.shared.options import OUTPUT_FOLDER, report_unwritten
+from multicast_harness._internal.cli.shared import common
 
 if TYPE_CHECKING:
     from multicast_harness._internal.site.changes import SiteChange
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 write_fix_option = click.option(
     "--write-fix",
     "fix_folder",
-    type=OUTPUT_FOLDER,
+    type=common.OUTPUT_FOLDER,
     metavar="DIR",
     help="Write the files that the fix changes to DIR, and print the mcast rehearse command for them.",
 )
@@ -30,7 +30,7 @@ def write_fix_folder(change: SiteChange | None, folder: Path) -> WrittenFix | No
     try:
         return write_fix(change, folder)
     except UnwritableFixError as error:
-        report_unwritten(folder, "fix", error)
+        common.report_unwritten(folder, "fix", error)
         return None
 
 

@@ -1,4 +1,4 @@
-"""The options that select the form of a command's output. A command may replace their ``help``."""
+"""The options that many commands have. A command may replace their ``help``."""
 
 from __future__ import annotations
 
@@ -43,6 +43,15 @@ markdown_option = partial(
     click.option, "--markdown", type=OUTPUT_FILE, help="Write the result as Markdown for a pull request."
 )
 write_scenario_option = partial(click.option, "--write-scenario", "--scenario", "scenario", type=OUTPUT_FILE)
+variant_option = partial(
+    click.option, "--variant", "names", multiple=True, help="Select only this variant. Can be repeated."
+)
+seed_option = partial(click.option, "--seed", type=int, help="Override the scenario's random seed.")
+speed_option = partial(
+    click.option, "--speed", type=click.FloatRange(1, 1000),
+    help="Override the scenario's time compression factor.",
+)  # fmt: skip
+folder_option = partial(click.option, "--folder", type=OUTPUT_FOLDER, help="Where to create the run folders.")
 
 
 def report_unwritten(path: Path, content: str, reason: object) -> None:
