@@ -81,6 +81,14 @@ class ChangeReport:
     requires_healthy: bool = False
     acceptances: Sequence[Acceptance] = ()
     """The values of ``--accept``. They have been applied to ``unverified``, but not to the assumptions."""
+    unmatched: tuple[str, ...] = ()
+    """The values of ``--accept`` that match no doubt. They are derived from ``acceptances``, if given."""
+
+    def __post_init__(self) -> None:
+        if self.acceptances:
+            doubts = [*self.accepted, *self._limits]
+            unused = [rule.option for rule in self.acceptances if not any(map(rule.covers, doubts))]
+            object.__setattr__(self, "unmatched", tuple(unused))
 
     def _is_accepted(self, loss: ConnectivityLoss) -> bool:
         return is_intended(loss, self.intended) or (self.accepts_degraded and loss.is_lost_redundancy)
@@ -127,12 +135,6 @@ class ChangeReport:
     def accepted_losses(self) -> list[ConnectivityLoss]:
         """The losses of connectivity that the user has accepted."""
         return [loss for loss in self.result.losses if self._is_accepted(loss)]
-
-    @property
-    def unmatched(self) -> tuple[str, ...]:
-        """The values of ``--accept`` that match no doubt."""
-        doubts = [*self.accepted, *self._limits]
-        return tuple(rule.option for rule in self.acceptances if not any(map(rule.covers, doubts)))
 
     @property
     def unmatched_losses(self) -> list[str]:
