@@ -10,6 +10,7 @@ from multicast_harness._internal.cli import execute
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.errors import ArgumentError, ExitCode, HostError, LabError
 from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
+from multicast_harness._internal.workflows.procedures.ordering import candidates
 from multicast_harness._internal.workflows.rehearsal import given_steps, rehearser, workflow
 from multicast_harness._internal.workflows.replica.scenario_runs import ScenarioRuns
 
@@ -71,7 +72,7 @@ def test_lab_stage_repeats_no_search_and_no_prediction(monkeypatch):
     def forbid_repetition(predicted):
         assert predicted.exit_code is ExitCode.FAILED
         monkeypatch.delattr(rehearser, "predict")
-        monkeypatch.delattr(rehearser, "OrderSearch")
+        monkeypatch.delattr(candidates, "OrderSearch")
 
     end_labs_with(monkeypatch, HostError("no bonds", "load the module"))
 

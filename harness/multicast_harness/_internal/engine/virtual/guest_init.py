@@ -51,6 +51,8 @@ _START_ALIGNMENT_NS = 25 * 8**5 * _TICK_NS
 The kernel rounds timers of up to six hours to powers of eight ticks, and some timers to whole seconds
 (kernel/time/timer.c).
 """
+_FLUSH_EVERY_S = 2.0
+"""The virtual time after which the host sees new records, from which it derives the progress."""
 _DATE_S = 946_684_800
 """The date at which every lab without user programs starts, 1 January 2000, as a Unix timestamp.
 
@@ -152,7 +154,7 @@ def _run(job: Job) -> HarnessError | None:
             else:
                 mount_devices()
         options = replace(options, report_within_s=VIRTUAL_TIME_BUFFER_S)
-        with Recorder(job.records, VIRTUAL_TIME_BUFFER_S) as recorder:
+        with Recorder(job.records, _FLUSH_EVERY_S) as recorder:
             if programs is not None:
                 from multicast_harness._internal.engine.virtual.guest_programs import prepare  # noqa: PLC0415  see serve
 
