@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING
 
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import Delivery
 from multicast_harness._internal.diagnostics.diagnosis.traffic import Traffic
@@ -35,15 +36,11 @@ from multicast_harness._internal.workflows.health.comparison import HealthPatter
 from multicast_harness._internal.workflows.health.losses import Losses
 from multicast_harness._internal.workflows.health.measurement import run_differences
 from multicast_harness._internal.workflows.health.symptom import Symptom
-from multicast_harness._internal.workflows.needs.delivery_check import (
-    DeliveryLoss,
-    DeliveryResult,
-    Pair,
-    measure_delivery,
-)
-from multicast_harness._internal.workflows.needs.workload import Workload
 from multicast_harness._internal.workflows.trial import Edit, TimedBatch, duration, edited
 from multicast_harness._internal.workflows.valid_draft import ValidDraft
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.workflows.needs.delivery_check import DeliveryLoss, DeliveryResult, Pair
 
 _TRACE = "loss-trace"
 _MIN_LOSS_S = 5.0
@@ -111,6 +108,9 @@ def with_directions(predicted: Forecast, observed: Symptom, batch: TimedBatch, t
 
 def _probe(variant: LoadedVariant, cluster: PlanCorosync, batch: TimedBatch) -> DeliveryResult:
     """Replace a cluster that has one link with probes that use its group and its ports, and predict them."""
+    from multicast_harness._internal.workflows.needs.delivery_check import measure_delivery  # noqa: PLC0415  loads the needs
+    from multicast_harness._internal.workflows.needs.workload import Workload  # noqa: PLC0415
+
     (link,) = cluster.knet.links
     workload = Workload(transport=cluster.transport.value, is_multicast=False, port=cluster.port)
     if cluster.transport.needs_multicast:

@@ -10,10 +10,8 @@ from multicast_harness._internal.ingest.draft.hosts.uplinks import possible_host
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.changes import FilePatch, SiteChange, SwitchCommands
 from multicast_harness._internal.site.names import match_device_name, match_port_name
-from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import read_snapshots
 from multicast_harness._internal.workflows.change_check.losses import ConnectivityLoss
-from multicast_harness._internal.workflows.change_check.needs_check import NeedOptions
 from multicast_harness._internal.workflows.emit.comparison import UNTAGGED_VLAN
 
 _REPLACED = frozenset({UNTAGGED_VLAN, "mode", "lacp"})
@@ -33,6 +31,9 @@ def intended_losses(change: SiteChange, old: Path, new: Path) -> list[Connectivi
             ports[edit.device] += edit.replaced_ports
     if not hosts and not any(ports.values()):
         return []
+    from multicast_harness._internal.workflows.change_check.gate import ChangeCheck  # noqa: PLC0415  most fixes replace nothing
+    from multicast_harness._internal.workflows.change_check.needs_check import NeedOptions  # noqa: PLC0415
+
     try:
         before, after = read_snapshots(old, new, options=change.options)
         check = ChangeCheck(before, after, needs=NeedOptions(checks_order=False))
