@@ -60,7 +60,7 @@ FOR_OTHER_COMMANDS = (
 )
 
 
-def imported(*arguments: str) -> set[str]:
+def imported(*arguments: str, exit_code: int = 0) -> set[str]:
     """What one call of ``mcast`` has imported when it has answered."""
     code = (
         "import sys; from multicast_harness._internal.cli import execute; "
@@ -69,7 +69,7 @@ def imported(*arguments: str) -> set[str]:
     ran = subprocess.run(
         [sys.executable, "-c", code, *arguments], capture_output=True, text=True, check=False, timeout=60
     )
-    assert ran.returncode == 0, ran.stderr
+    assert ran.returncode == exit_code, ran.stderr
     return set(ran.stderr.splitlines()[-1].split())
 
 
@@ -96,6 +96,20 @@ def test_prediction_with_alternatives_imports_no_cluster_code_or_other_part() ->
     assert f"{INTERNAL}.analysis.explanation.trace" in modules
     assert not modules & {f"{INTERNAL}.{name}" for name in ("site.cluster", "site.devices", "net.wire.totem")}
     assert parts_of(modules) == set()
+
+
+@pytest.mark.slow
+def test_diagnosis_with_fix_and_page_imports_only_what_its_input_needs(tmp_path: Path) -> None:
+    case = ROOT / "examples/querier"
+    outputs = ("--write-fix", str(tmp_path / "fixed"), "--html", str(tmp_path / "case.html"))
+
+    modules = imported(
+        "diagnose", str(case / "old"), str(case / "omping.txt"), "--within", "600", *outputs, exit_code=1
+    )
+
+    assert {f"{INTERNAL}.workflows.emit.differences.junos", f"{INTERNAL}.reporting.diagram.rows"} <= modules
+    unneeded = ("emit.differences.cisco", "change_check.gate", "replica.kernel_state")
+    assert not modules & {"networkx", *FOR_LABS, *(f"{INTERNAL}.workflows.{name}" for name in unneeded)}
 
 
 def parts_of(modules: set[str]) -> set[str]:

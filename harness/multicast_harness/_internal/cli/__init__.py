@@ -181,6 +181,8 @@ class _LazyGroup(SuggestingGroup):
         module = "importing" if name == "import" else name.replace("-", "_")  # import is a keyword
         command = import_module(f"multicast_harness._internal.cli.{package}.{module}").command
         assert isinstance(command, click.Command)
+        if not gc.isenabled():
+            gc.freeze()  # a command that enables the collector need not scan its modules
         command.epilog = "\n\n".join(advice for names, advice in _SIMILAR_COMMANDS.items() if name in names)
         return command
 

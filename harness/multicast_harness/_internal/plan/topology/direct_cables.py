@@ -23,7 +23,6 @@ from multicast_harness._internal.scenario.sections.switches import Switch
 from multicast_harness._internal.scenario.sections.timeline import Step
 
 _Cable = tuple[NodeInterface, NodeInterface]
-_DEVICE = Switch(profile="class-d", mtu=65520)
 
 
 def with_direct_cables(variant: LoadedVariant) -> LoadedVariant:
@@ -83,7 +82,7 @@ def _with_devices(network: Network, names: Names, cables: Sequence[_Cable]) -> N
     switches, nodes = dict(network.switches), dict(network.nodes)
     for first, second in cables:
         name = _device_name(first, second)
-        switches[name] = _DEVICE
+        switches[name] = Switch(profile="class-d", mtu=65520)
         is_down = "down" in {first.entry.port, second.entry.port}
         for end, port in ((first, "down" if is_down else "up"), (second, "up")):
             entry = str(end.loc[2])

@@ -14,6 +14,7 @@ from multicast_harness._internal.scenario.source.node import FilePosition, path_
 from multicast_harness._internal.workflows.emit.model import Effect, Kind, Platform, Procedure, StateCheck
 from multicast_harness._internal.workflows.emit.substitution import GENERAL_FIELDS, template_fields
 
+_PLATFORMS = TypeAdapter(Platform)
 _TIME_FIELDS = {"seconds", "hundredths"}
 _EDIT_FIELDS = {"edit", "edit_undone"}
 _EXTRA_FIELDS = {
@@ -53,7 +54,7 @@ def validate(name: str, tree: Node, *, is_host: bool) -> Platform:
         message = "a platform file must be a mapping with keys such as title, sources and changes"
         raise ScenarioError((tree.where.problem(message),))
     try:
-        platform = TypeAdapter(Platform).validate_python({"name": name, **data})
+        platform = _PLATFORMS.validate_python({"name": name, **data})
     except ValidationError as error:
         raise ScenarioError(tuple(_schema_problem(tree, details) for details in error.errors())) from error
     if problems := tuple(_reference_problems(platform, tree, is_host=is_host)):

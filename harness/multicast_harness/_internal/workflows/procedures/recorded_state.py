@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from multicast_harness._internal.ingest.bundles.limits import InputFileError
 from multicast_harness._internal.ingest.draft.site_network.hosts import (
@@ -27,10 +28,10 @@ from multicast_harness._internal.workflows.needs.running_state import (
 )
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.needs.versions import Versions
-from multicast_harness._internal.workflows.replica.kernel_state.comparison import HostNetworkState
-from multicast_harness._internal.workflows.replica.kernel_state.hosts import Snapshots
-from multicast_harness._internal.workflows.replica.kernel_state.routing import Route
-from multicast_harness._internal.workflows.replica.kernel_state.sysctls import sysctl_steps
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.workflows.replica.kernel_state.comparison import HostNetworkState
+    from multicast_harness._internal.workflows.replica.kernel_state.routing import Route
 
 _PORTABLE_SYSCTLS = ("net.ipv4.", "net.ipv6.")
 """The prefixes of the settings that exist without further kernel modules."""
@@ -50,6 +51,8 @@ def _recorded_states(site: Site, host_names: list[str]) -> dict[str, RecordedSta
     """Return the state that each archive of a site records, by the name of its host."""
     recorded = {}
     for snapshot in site.inputs.snapshots:
+        from multicast_harness._internal.workflows.replica.kernel_state.hosts import Snapshots  # noqa: PLC0415  only archives need it
+
         single_archive = replace(site.inputs, snapshots=(snapshot,))
         try:
             (host_state,) = Snapshots(single_archive, has_lacp=True).hosts
@@ -84,6 +87,8 @@ def _recorded_state(host_state: HostNetworkState) -> RecordedState:
 
 def _sysctl_commands(host_state: HostNetworkState) -> dict[str, list[LinuxCommand]]:
     """Return the commands for a host's IP settings, by the interface that must exist before they run."""
+    from multicast_harness._internal.workflows.replica.kernel_state.sysctls import sysctl_steps  # noqa: PLC0415  only archives need it
+
     sysctls = []
     for option in host_state.options:
         # The IPv6 MTU of an interface follows its link's MTU, which a rollout may change.

@@ -4,29 +4,29 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
-from functools import lru_cache
+from functools import cache, lru_cache
+from pkgutil import resolve_name
 from typing import Any
 
 from multicast_harness._internal.ingest.configs.read import Configuration, read
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.switch_state import with_reported_mtu
-from multicast_harness._internal.workflows.emit.differences.cisco import CiscoDialect
-from multicast_harness._internal.workflows.emit.differences.junos import JunosDialect
 from multicast_harness._internal.workflows.emit.differences.model import Dialect, SourceLine, Version
-from multicast_harness._internal.workflows.emit.differences.routeros import RouterOsDialect
 
 State = Configuration | Switch
-_JUNOS = JunosDialect("junos", "juniper-els")
-_DIALECTS: dict[str, Dialect[Any]] = {
-    "cisco-ios": CiscoDialect("cisco-ios", "cisco-ios"),
-    "cisco-nxos": CiscoDialect("cisco-nxos", "cisco-nxos"),
-    "arista-eos": CiscoDialect("arista-eos", "arista-eos"),
+_JUNOS = ("junos:JunosDialect", "junos", "juniper-els")
+_DIALECTS = {
+    "cisco-ios": ("cisco:CiscoDialect", "cisco-ios", "cisco-ios"),
+    "cisco-nxos": ("cisco:CiscoDialect", "cisco-nxos", "cisco-nxos"),
+    "arista-eos": ("cisco:CiscoDialect", "arista-eos", "arista-eos"),
     "junos": _JUNOS,
     "junos-els": _JUNOS,
-    "routeros": RouterOsDialect("routeros", "mikrotik"),
+    "routeros": ("routeros:RouterOsDialect", "routeros", "mikrotik"),
 }
+"""The class of each platform's dialect, which is imported on first use, and its arguments."""
 CACHE_SIZE = 128
+_cached_read = lru_cache(maxsize=8)(read)  # writing and verifying commands produce the same texts repeatedly
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,13 +45,19 @@ def supports(*states: State) -> bool:
 
 def dialect_of(version: Version | State) -> Dialect[Any]:
     """Return the dialect of a supported platform."""
-    return _DIALECTS[version.device.platform]
+    return _create_dialect(*_DIALECTS[version.device.platform])
+
+
+@cache
+def _create_dialect(class_name: str, *arguments: str) -> Dialect[Any]:
+    dialect: Dialect[Any] = resolve_name(f"{__package__}.{class_name}")(*arguments)
+    return dialect
 
 
 def parse_text(text: str, like: Configuration | Version) -> Configuration:
     """Parse a text with the platform and the file name of another configuration."""
     source = like.source if isinstance(like, Version) else like.ledger.source
-    configuration = read(text, source, like.device.platform)
+    configuration = _cached_read(text, source, like.device.platform)
     assert configuration is not None
     # The output of a command may have shown a default MTU that is not part of the text.
     if like.device.is_mtu_reported:

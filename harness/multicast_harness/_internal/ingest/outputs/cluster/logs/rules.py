@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 from enum import Enum, auto
+from functools import cached_property
 from typing import NamedTuple, TypeAlias
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import EventKind
@@ -71,7 +72,7 @@ Entry: TypeAlias = tuple[Message, int, str, float | None, int]
 """A classified log line: the message, the line number, the text, the time and the number of repetitions."""
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True)
 class MessageRule:
     """A pattern for the start of a log message, and the classification of matching messages.
 
@@ -79,16 +80,21 @@ class MessageRule:
     event. ``detail`` is a format string that can refer to any group.
     """
 
-    pattern: re.Pattern[str]
+    expression: str | re.Pattern[str]
     meaning: EventKind | Handling
     detail: str = ""
+
+    @cached_property
+    def pattern(self) -> re.Pattern[str]:
+        """The compiled expression. Most inputs contain messages of only a few programs."""
+        return re.compile(self.expression)
 
 
 def rule(
     meaning: EventKind | Handling, *patterns: str | re.Pattern[str], detail: str = ""
 ) -> tuple[MessageRule, ...]:
     """Return one rule for each pattern, all with the same classification."""
-    return tuple(MessageRule(pattern=re.compile(text), meaning=meaning, detail=detail) for text in patterns)
+    return tuple(MessageRule(expression=text, meaning=meaning, detail=detail) for text in patterns)
 
 
 def routine(*patterns: str) -> tuple[MessageRule, ...]:
