@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import fcntl
 import gc
+import marshal
 import math
 import os
 import signal
@@ -37,6 +38,8 @@ settings.load_profile("busy")
 # What a script starts in the background ignores SIGINT, and so would every program that a test interrupts.
 signal.signal(signal.SIGINT, signal.default_int_handler)
 
+_NO_FOLDER = Path("/dev/null/predictions")
+_PACKED = "packed"
 NICER = 10
 LAB_GC_THRESHOLDS = gc.get_threshold()
 """Python's defaults, which keep each pause short enough for a lab that runs in real time."""
@@ -122,6 +125,21 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
             item.add_marker(pytest.mark.xdist_group(COMPUTING))
 
 
+@pytest.hookimpl(wrapper=True)
+def pytest_report_to_serializable(config: pytest.Config) -> Generator[None, dict, dict]:
+    """Pack a worker's report into one value, because xdist encodes and decodes each value in pure Python."""
+    data = yield
+    return {_PACKED: marshal.dumps(data)} if _is_worker(config) else data
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_report_from_serializable(data: dict) -> Generator[None, object, object]:
+    """Unpack a worker's report before pytest reads it."""
+    if _PACKED in data:
+        data.update(marshal.loads(data.pop(_PACKED)))
+    return (yield)
+
+
 def _group(item: pytest.Item) -> str | None:
     marker = item.get_closest_marker("xdist_group")
     return None if marker is None else marker.args[0]
@@ -164,19 +182,13 @@ def warm_python(_warm_python_command: Path, monkeypatch: pytest.MonkeyPatch) -> 
 
 
 @pytest.fixture(autouse=True)
-def _predictions_are_not_kept(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Neither take what a user's commands have predicted, nor give them what a test has made up."""
-    folder = caches.folder
-    nowhere = Path("/dev/null/predictions")
-    monkeypatch.setattr(caches, "folder", lambda name: nowhere if name == "predictions" else folder(name))
+def _prediction_defaults(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Disable the user's prediction cache, and the search for alternatives of vendor defaults.
 
-
-@pytest.fixture(autouse=True)
-def _alternatives_only_on_request(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Predict the alternatives of vendor defaults only in tests that use ``default_alternatives``.
-
-    Each search costs up to several seconds, and most tests are about something else.
+    Each search costs up to several seconds, so only the tests that use ``default_alternatives`` perform it.
     """
+    folder = caches.folder
+    monkeypatch.setattr(caches, "folder", lambda name: _NO_FOLDER if name == "predictions" else folder(name))
     if "default_alternatives" not in request.fixturenames:
         monkeypatch.setattr(sensitivity, "DEFAULT_ALTERNATIVES", 0)
         monkeypatch.setattr(sensitivity, "STRICT_ALTERNATIVES", 0)

@@ -19,7 +19,8 @@ _LAB_FOLDER = Path(__file__).with_name(LAB)
 
 def kind_of(item: pytest.Item) -> str:
     """Return whether a test is quick, slow or a further lab test."""
-    return next((name for name in (QUICK, LAB, SLOW) if item.get_closest_marker(name)), QUICK)
+    markers = {marker.name for marker in item.iter_markers()}
+    return next((name for name in (QUICK, LAB, SLOW) if name in markers), QUICK)
 
 
 def may_have_remaining_tests(module: Path) -> bool:
@@ -30,9 +31,9 @@ def may_have_remaining_tests(module: Path) -> bool:
     return f"mark.{SLOW}" in source or f"mark.{LAB}" in source
 
 
-def _reject_hidden_markers(items: list[pytest.Item]) -> None:
+def _reject_hidden_markers(kinds: dict[pytest.Item, str]) -> None:
     """Raise an error if the remaining part would overlook a test, because another file marks the test."""
-    for module in sorted({item.path for item in items if kind_of(item) != QUICK}):
+    for module in sorted({item.path for item, kind in kinds.items() if kind != QUICK}):
         if not may_have_remaining_tests(module):
             raise pytest.UsageError(
                 f"--part=remaining would not collect the slow or lab tests of {module}; "
@@ -57,11 +58,12 @@ class Selection:
     def pytest_collection_modifyitems(self, config: pytest.Config, items: list[pytest.Item]):
         """Remove the other part from the tests that options such as ``-k`` have selected."""
         yield
-        _reject_hidden_markers(items)
-        omitted = [item for item in items if kind_of(item) not in self._kinds]
-        items[:] = [item for item in items if kind_of(item) in self._kinds]
+        kinds = {item: kind_of(item) for item in items}
+        _reject_hidden_markers(kinds)
+        omitted = [item for item in items if kinds[item] not in self._kinds]
+        items[:] = [item for item in items if kinds[item] in self._kinds]
         config.hook.pytest_deselected(items=omitted)
-        self._omitted = dict(Counter(map(kind_of, omitted)))
+        self._omitted = dict(Counter(kinds[item] for item in omitted))
         if hasattr(config, "workeroutput"):
             config.workeroutput["omitted"] = self._omitted
 
