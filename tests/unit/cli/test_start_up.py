@@ -109,7 +109,7 @@ def test_diagnosis_with_fix_and_page_imports_only_what_its_input_needs(tmp_path:
 
     assert {f"{INTERNAL}.workflows.emit.differences.junos", f"{INTERNAL}.reporting.diagram.rows"} <= modules
     unneeded = ("emit.differences.cisco", "change_check.gate", "replica.kernel_state")
-    assert not modules & {"networkx", *FOR_LABS, *(f"{INTERNAL}.workflows.{name}" for name in unneeded)}
+    assert not modules & {*FOR_LABS, *(f"{INTERNAL}.workflows.{name}" for name in unneeded)}
 
 
 def parts_of(modules: set[str]) -> set[str]:

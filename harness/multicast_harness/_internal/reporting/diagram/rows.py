@@ -7,16 +7,17 @@ group in the row below those switches. A gap is left wherever a link passes thro
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from itertools import pairwise
+from typing import TYPE_CHECKING
 
-from multicast_harness._internal.plan.resolve.reachability import breadth_first_search
 from multicast_harness._internal.reporting.diagram.devices import Device, Link, Network
 from multicast_harness._internal.reporting.diagram.model import BoxKind
 
-_Graph = dict[str, list[str]]
-"""The distinct neighbours of each device, in the order of the devices and of the links."""
+if TYPE_CHECKING:
+    import networkx
+
 _MAX_SIDE_BY_SIDE = 8
 """The maximum length of a chain of switches that is drawn in a single row.
 
@@ -74,12 +75,14 @@ def rows_of(network: Network) -> Iterator[Rows]:
 
     The components are ordered by their first device.
     """
-    graph: _Graph = {device.name: [] for device in network.devices}
-    for cable in network.cables:
-        if cable.a != cable.b and cable.b not in graph[cable.a]:
-            graph[cable.a].append(cable.b)
-            graph[cable.b].append(cable.a)
-    part_of = {name: part for part, names in enumerate(_components(graph)) for name in names}
+    import networkx  # noqa: PLC0415  takes 0.25 s to import, and only diagrams need it
+
+    graph = networkx.Graph()
+    graph.add_nodes_from(device.name for device in network.devices)
+    graph.add_edges_from((cable.a, cable.b) for cable in network.cables if cable.a != cable.b)
+    part_of = {
+        name: part for part, names in enumerate(networkx.connected_components(graph)) for name in names
+    }
     parts: dict[int, tuple[list[Device], list[Link]]] = {}
     for device in network.devices:
         parts.setdefault(part_of[device.name], ([], []))[0].append(device)
@@ -92,7 +95,7 @@ def rows_of(network: Network) -> Iterator[Rows]:
 class _RowArranger:
     """Arranges the devices of one connected component of the network graph in diagram rows."""
 
-    def __init__(self, devices: list[Device], cables: list[Link], graph: _Graph) -> None:
+    def __init__(self, devices: list[Device], cables: list[Link], graph: networkx.Graph[str]) -> None:
         self._cables = cables
         self._items: dict[str, Item] = {}
         self._row: dict[str, int] = {}
@@ -105,11 +108,21 @@ class _RowArranger:
         self._item_of = {device.name: device.name for device in joining}
         self._group(hanging)
 
-    def _level(self, joining: list[Device], graph: _Graph, with_nodes: set[str]) -> None:
-        for part in _components(_subgraph(graph, {device.name for device in joining})):
-            top = _top(part, with_nodes)
-            rows = _distances(part, top)
-            self._row |= {name: rows[name] for name in (*top, *sorted(part, key=rows.__getitem__))}
+    def _level(self, joining: list[Device], graph: networkx.Graph[str], with_nodes: set[str]) -> None:
+        import networkx  # noqa: PLC0415  slow to import
+
+        core = graph.subgraph(device.name for device in joining)
+        order = {device.name: place for place, device in enumerate(joining)}
+        done: set[str] = set()
+        for device in joining:
+            if device.name in done:
+                continue
+            part = core.subgraph(networkx.node_connected_component(core, device.name))
+            done.update(part)
+            top = _top(part, order, with_nodes)
+            self._row |= dict.fromkeys(top, 0)
+            for row, names in enumerate(networkx.bfs_layers(part, top)):
+                self._row |= dict.fromkeys(sorted(names, key=order.__getitem__), row)
         self._items |= {device.name: Item(name=device.name, devices=(device,)) for device in joining}
 
     def _group(self, hanging: list[Device]) -> None:
@@ -167,7 +180,7 @@ class _RowArranger:
         return LinkRoute(cable=cable, items=(first, *gaps, last), upper=upper, lower=lower)
 
 
-def _joins(device: Device, graph: _Graph) -> bool:
+def _joins(device: Device, graph: networkx.Graph[str]) -> bool:
     """Return whether a device interconnects other devices.
 
     This is true of every switch, and of a router that has several neighbours.
@@ -180,57 +193,25 @@ def _mean(values: Iterable[float]) -> float:
     return sum(found) / len(found)
 
 
-def _top(part: _Graph, with_nodes: set[str]) -> list[str]:
+def _top(part: networkx.Graph[str], order: dict[str, int], with_nodes: set[str]) -> list[str]:
     """Return the switches for the top row of the diagram.
 
     If the network is a short chain, the top row holds all switches. Otherwise it holds the centre of the
     graph.
     """
-    names = list(part)
-    ends = [name for name in names if len(part[name]) == 1]
-    is_chain = len(ends) == 2 and max(map(len, part.values())) < 3
+    import networkx  # noqa: PLC0415  slow to import
+
+    names = sorted(part, key=order.__getitem__)
+    ends = [name for name in names if part.degree[name] == 1]
+    is_chain = (
+        len(ends) == 2 and part.number_of_edges() == len(names) - 1 and max(dict(part.degree).values()) < 3
+    )
     if is_chain and (len(names) == 2 or (len(names) <= _MAX_SIDE_BY_SIDE and set(names) <= with_nodes)):
-        return _depth_first(part, ends[:1])
-    centre = names
-    if len(names) <= _MAX_FOR_CENTRE:
-        eccentricity = {name: max(_distances(part, [name]).values()) for name in names}
-        radius = min(eccentricity.values())
-        centre = [name for name in names if eccentricity[name] == radius]
-    most = max(len(part[name]) for name in centre)
-    top = [name for name in centre if len(part[name]) == most]
+        return list(networkx.dfs_preorder_nodes(part, ends[0]))
+    centre = set(networkx.center(part)) if len(names) <= _MAX_FOR_CENTRE else set(names)
+    most = max(part.degree[name] for name in centre)
+    top = [name for name in names if name in centre and part.degree[name] == most]
     if len(top) == len(names) or len(names) > _MAX_FOR_CENTRE:
         return top[:1]
-    return _depth_first(_subgraph(part, top), top)
-
-
-def _subgraph(graph: _Graph, names: Container[str]) -> _Graph:
-    return {name: [other for other in graph[name] if other in names] for name in graph if name in names}
-
-
-def _components(graph: _Graph) -> Iterator[_Graph]:
-    done: set[str] = set()
-    for name in graph:
-        if name not in done:
-            part = _subgraph(graph, breadth_first_search(name, graph.__getitem__))
-            done.update(part)
-            yield part
-
-
-def _distances(graph: _Graph, roots: list[str]) -> dict[str, int]:
-    """Return the number of links between each device and the nearest root."""
-    distances = dict.fromkeys(roots, 0)
-    for name, previous in breadth_first_search("", lambda name: graph.get(name, roots)).items():
-        if previous:  # The search starts at a nameless device whose neighbours are the roots.
-            distances[name] = distances[previous] + 1
-    return distances
-
-
-def _depth_first(graph: _Graph, roots: list[str]) -> list[str]:
-    found: list[str] = []
-    pending = roots[::-1]
-    while pending:
-        name = pending.pop()
-        if name not in found:
-            found.append(name)
-            pending += reversed(graph[name])
-    return found
+    joined = part.subgraph(top)
+    return list(dict.fromkeys(name for root in top for name in networkx.dfs_preorder_nodes(joined, root)))

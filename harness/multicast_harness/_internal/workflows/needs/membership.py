@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
+import networkx as nx
+
 from multicast_harness._internal.net.protocols.quorum.config import QuorumConfig
 from multicast_harness._internal.net.protocols.quorum.settling import Rings, SettledQuorum, Voter
-from multicast_harness._internal.plan.resolve.reachability import adjacency_lists
 from multicast_harness._internal.plan.workloads.quorum_rules import convert_options
 from multicast_harness._internal.site.cluster import ClusterConfig, Program, Transport
 from multicast_harness._internal.text import join_names
@@ -132,7 +133,8 @@ def _fenced_nodes(membership: Membership, running: Sequence[str], policy: str) -
 
 def _partitions(state: SiteState, pairs: Collection[tuple[str, str]]) -> list[tuple[str, ...]]:
     """Return the rings that the running nodes form, the largest first, each in the order of the node list."""
-    graph: dict[str, list[str]] = {node: [] for node in state.running} | adjacency_lists(pairs)
+    graph: nx.Graph[str] = nx.Graph(list(pairs))
+    graph.add_nodes_from(state.running)
     order = {node: index for index, node in enumerate(state.setting.nodes)}
     partitions = []
     for clique in _cliques(graph, order):
@@ -143,7 +145,7 @@ def _partitions(state: SiteState, pairs: Collection[tuple[str, str]]) -> list[tu
     return partitions
 
 
-def _cliques(graph: Mapping[str, Sequence[str]], order: Mapping[str, int]) -> Iterator[set[str]]:
+def _cliques(graph: nx.Graph[str], order: Mapping[str, int]) -> Iterator[set[str]]:
     """Split the nodes into groups in which all pairs are connected, because a ring needs every pair."""
     remaining = set(graph)
     while remaining:
@@ -152,9 +154,7 @@ def _cliques(graph: Mapping[str, Sequence[str]], order: Mapping[str, int]) -> It
         yield clique
 
 
-def _reduce_to_clique(
-    nodes: set[str], graph: Mapping[str, Sequence[str]], order: Mapping[str, int]
-) -> set[str]:
+def _reduce_to_clique(nodes: set[str], graph: nx.Graph[str], order: Mapping[str, int]) -> set[str]:
     """Leave out the node with the fewest peers, or the last of several, until all pairs are connected."""
     members = set(nodes)
     while True:

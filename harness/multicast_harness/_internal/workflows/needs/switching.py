@@ -11,6 +11,8 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import NamedTuple
 
+import networkx as nx
+
 from multicast_harness._internal.ingest.draft.hosts.uplinks import ipv4_addresses
 from multicast_harness._internal.ingest.draft.site_network.hosts import Bundling, Exit, Host, Uplink
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
@@ -24,7 +26,6 @@ from multicast_harness._internal.ingest.draft.site_network.wiring import (
     tagged_addresses,
 )
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.resolve.reachability import DisjointSets, breadth_first_search
 from multicast_harness._internal.scenario.values import LARGEST_MTU
 from multicast_harness._internal.site.devices import STANDARD_MTU, AclEntry, Port
 from multicast_harness._internal.site.link_rules import (
@@ -143,8 +144,7 @@ class Switching:
         """The reason why each remaining card has no carrier."""
         self._connect_hosts()
         self.trunks: list[tuple[ActivePort, ActivePort]] = []
-        self._forest: dict[VlanSegment, dict[VlanSegment, tuple[ActivePort, ActivePort]]] = {}
-        """The egress and ingress port of the link from each segment to each of its neighbours."""
+        self._forest: nx.Graph[VlanSegment] = nx.Graph()
         self._connect_switches()
         self._paths: dict[tuple[VlanSegment, VlanSegment], tuple[ActivePort, ...] | None] = {}
 
@@ -175,14 +175,12 @@ class Switching:
         return self._paths[start, end]
 
     def _find_path(self, start: VlanSegment, end: VlanSegment) -> tuple[ActivePort, ...] | None:
-        towards_end = breadth_first_search(end, lambda segment: self._forest.get(segment, ()))
-        if start not in towards_end:
+        if start not in self._forest or end not in self._forest or not nx.has_path(self._forest, start, end):
             return None
         ports: list[ActivePort] = []
-        here = start
-        while here != end:
-            ports += self._forest[here][towards_end[here]]
-            here = towards_end[here]
+        for here, there in nx.utils.pairwise(nx.shortest_path(self._forest, start, end)):
+            port_at = self._forest.edges[here, there]["ends"]
+            ports += (port_at[here], port_at[there])
         return tuple(ports)
 
     def carriers(self, host: str, uplink: Uplink) -> list[tuple[Card, ActivePort]]:
@@ -309,7 +307,7 @@ class Switching:
     def _connect_switches(self) -> None:
         """Fill ``trunks`` and the forest of segments with the working links between switches."""
         # In place of a spanning tree, a link is blocked in each VLAN that earlier links already connect.
-        domains = DisjointSets()
+        domains: nx.utils.UnionFind = nx.utils.UnionFind()
         for keys, links in self._working_links().items():
             near, far = self._trunk_ends(sorted(keys), links)
             looping_vlans: set[int] = set()
@@ -321,8 +319,7 @@ class Switching:
                 blocked = self._outage.blocked
                 is_still_blocked = (near.key, here.vlan) in blocked or (far.key, there.vlan) in blocked
                 if not is_still_blocked:
-                    self._forest.setdefault(here, {})[there] = (near, far)
-                    self._forest.setdefault(there, {})[here] = (far, near)
+                    self._forest.add_edge(here, there, ends={here: near, there: far})
             near = replace(near, vlans=near.vlans - looping_vlans)
             self.trunks.append((self._without_blocked_vlans(near), self._without_blocked_vlans(far)))
 

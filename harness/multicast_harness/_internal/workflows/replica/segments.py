@@ -6,8 +6,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from networkx.utils import UnionFind
+
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.resolve.reachability import DisjointSets
 from multicast_harness._internal.workflows.replica.application import link_numbers
 from multicast_harness._internal.workflows.replica.interface_stacks import (
     adapters_below,
@@ -50,7 +51,7 @@ class _Candidate(NamedTuple):
 def find_segments(hosts: Sequence[HostState], addresses: _Addresses) -> Segments:
     """Return one segment for each link of the application, and one for each other subnet."""
     # Each set holds the adapters, link numbers and subnets that are on one segment.
-    joined = DisjointSets()
+    joined = UnionFind()
     placed = _place_links(hosts, addresses)
     placed += _join_other_adapters(hosts, addresses, placed, joined)
     by_name = {host.name: host for host in hosts}
@@ -130,10 +131,7 @@ def _ports_below_address(host: HostState, address: Address) -> list[Port]:
 
 
 def _join_other_adapters(
-    hosts: Sequence[HostState],
-    addresses: _Addresses,
-    placed: Sequence[tuple[Port, int]],
-    joined: DisjointSets,
+    hosts: Sequence[HostState], addresses: _Addresses, placed: Sequence[tuple[Port, int]], joined: UnionFind
 ) -> list[tuple[Port, int]]:
     """Add the adapters that are not ``placed`` to the sets in ``joined``, by their subnets and names.
 
@@ -191,7 +189,7 @@ def _guess_adapters(
     return guesses
 
 
-def _join_by_subnet(host: HostState, adapters: Sequence[str], joined: DisjointSets) -> set[str]:
+def _join_by_subnet(host: HostState, adapters: Sequence[str], joined: UnionFind) -> set[str]:
     """Join some adapters to the subnets of the addresses above them. Return those that have an address."""
     addressed: set[str] = set()
     for interface in host.interfaces:
@@ -207,7 +205,7 @@ def _join_by_subnet(host: HostState, adapters: Sequence[str], joined: DisjointSe
 def _looping(hosts: Sequence[HostState], segments: Mapping[Port, int]) -> Iterator[Port]:
     """Yield the adapters of the bridge ports that would close a loop through the segments."""
     # Each set holds the bridges and segments that already reach each other.
-    joined = DisjointSets()
+    joined = UnionFind()
     for host in hosts:
         bridges = [interface for interface in host.interfaces if interface.kind == "bridge"]
         for bridge in bridges:
