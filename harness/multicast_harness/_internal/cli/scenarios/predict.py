@@ -9,12 +9,11 @@ from pathlib import Path
 
 import click
 
+from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.assumption_options import (
-    all_assumptions_option,
     alternatives_option,
     alternatives_tester,
     no_cache_option,
-    strict_option,
 )
 from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.cli.shared.results import Results
@@ -43,20 +42,14 @@ Examples:
 
 @click.command(name="predict", help=_EXAMPLES)
 @click.argument("files", metavar="FILE[::VARIANT]...", nargs=-1, required=True)
-@click.option("--variant", "names", multiple=True, help="Select only this variant. Can be repeated.")
-@click.option("--seed", type=int, help="Override the scenario's random seed.")
-@click.option(
-    "--speed", type=click.FloatRange(1, 1000), help="Override the scenario's time compression factor."
-)
-@click.option(
-    "--folder",
-    type=click.Path(file_okay=False, path_type=Path),
-    help="Create run folders in this folder. By default, no run folders are created.",
-)
-@click.option("--json", "wants_json", is_flag=True, help="Print a JSON object, or a list of objects.")
-@click.option("-q", "--quiet", is_flag=True, help="Show only the results that did not pass.")
-@strict_option
-@all_assumptions_option
+@common.variant_option()
+@common.seed_option()
+@common.speed_option()
+@common.folder_option(help="Create run folders in this folder. By default, no run folders are created.")
+@common.json_option(help="Print a JSON object, or a list of objects.")
+@common.quiet_option(help="Print no progress, and only the results that did not pass.")
+@common.strict_option()
+@common.all_option()
 @alternatives_option
 @no_cache_option
 def command(  # noqa: PLR0913, PLR0917  one parameter for each option
@@ -66,14 +59,14 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     speed: float | None,
     folder: Path | None,
     wants_json: bool,
-    quiet: bool,
     strict: bool = False,
-    all_assumptions: bool = False,
+    show_all: bool = False,
     alternatives: int | None = None,
     no_cache: bool = False,
 ) -> ExitCode:
     """Predict the selected variants."""
     chosen = plans(variants(files, names), Overrides(seed=seed, speed=speed))
+    quiet = common.is_quiet()
     if not quiet:
         warn(chosen)
 
@@ -93,9 +86,9 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     given: tuple[str, ...] = () if folder is None else ("--folder", str(folder))
     given += () if alternatives is None else ("--alternatives", str(alternatives))
     results = Results(
-        wants_json=wants_json, quiet=quiet, given=given, strict=strict, all_assumptions=all_assumptions
+        wants_json=wants_json, quiet=quiet, given=given, strict=strict, all_assumptions=show_all
     )
-    line = ProgressLine(sys.stderr, len(chosen), quiet=quiet)
+    line = ProgressLine(sys.stderr, len(chosen))
     backends.preload(backends.MODEL)
     found = in_index_order(answers(answer, len(chosen), jobs=None if folder is None else 1))
     for plan in chosen:
