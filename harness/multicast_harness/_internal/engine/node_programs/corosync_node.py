@@ -44,6 +44,11 @@ _OK, _DISPATCH_ALL, _AGREED = 1, 2, 2
 _TRACK_CURRENT_AND_CHANGES = 3
 _EXIT_TIMEOUT_S = 1.2
 _RETRY_INTERVAL_S = 0.05
+_BATCH_S = 0.005
+"""In virtual time, how long the application waits for further messages before it reads the first one.
+
+This saves a wake-up of the script and of the lab for each message.
+"""
 _VOTES_INTERVAL_S = 0.5
 """The interval for reading the votes. Votequorum sends no notification if only the votes change.
 
@@ -178,7 +183,7 @@ class Application(_Client):
     Message n is due n periods after the start of the script. Like a real application, this class queues
     messages while corosync is not accepting them.
 
-    The token rotates 30 times after the last message (seqno_unchanged_const), which is most of a ring's CPU
+    The token keeps rotating after the last message (seqno_unchanged_const), which is much of a ring's CPU
     time. The start is rounded to a clock tick, so that the messages of all nodes share these rotations.
     """
 
@@ -192,6 +197,8 @@ class Application(_Client):
         self._echoed_s = -math.inf
         self._queued = self._sent = 0
         self._received: Counter[str] = Counter()
+        self._deliveries: list[str] = []
+        self._is_virtual = isolation.is_virtual_time()
         print_line(f"application: host {settings.host} id={settings.node_id}")
         print_line(f"application: peers {' '.join(settings.addresses)}")
 
@@ -212,6 +219,15 @@ class Application(_Client):
                 break
         wait_s = max(0, self._due_ns - time.monotonic_ns()) / 1e9
         return wait_s if self._has_joined and self._sent == self._queued else min(wait_s, _RETRY_INTERVAL_S)
+
+    def dispatch(self) -> None:
+        """Read the delivered messages, and report them together."""
+        if self._is_virtual:
+            time.sleep(_BATCH_S)
+        super().dispatch()
+        if self._deliveries:
+            print_line("\n".join(self._deliveries))
+            self._deliveries.clear()
 
     def is_delivering(self) -> bool:
         """Return whether corosync has just delivered a test message back to this node.
@@ -258,7 +274,7 @@ class Application(_Client):
         elif (peer := self._settings.peers.get(str(node))) is not None:
             self._received[peer] += 1
             number = int.from_bytes(ctypes.string_at(message, _NUMBER_BYTES), "little")
-            print_line(f"{peer} : {self._settings.cast}, seq={number}, size={length} bytes")
+            self._deliveries.append(f"{peer} : {self._settings.cast}, seq={number}, size={length} bytes")
 
 
 class _QuorumMonitor(_Client):
@@ -514,11 +530,15 @@ def _timer_slack() -> Iterator[None]:
 
 
 def _start_time_ns() -> int:
-    """Return the monotonic time of the first clock tick after this process was created (proc_pid_stat(5))."""
+    """Return the monotonic time of the first even tick after this process was created (proc_pid_stat(5)).
+
+    In virtual time, a lab often starts its nodes just before and just after an odd tick.
+    """
     fields = Path("/proc/self/stat").read_text(encoding="ascii").rpartition(")")[2].split()
     tick_ns = 1_000_000_000 // os.sysconf("SC_CLK_TCK")
     suspended_ticks = round((time.clock_gettime_ns(time.CLOCK_BOOTTIME) - time.monotonic_ns()) / tick_ns)
-    return (int(fields[_START_TIME_FIELD]) + 1 - suspended_ticks) * tick_ns
+    start_ticks = int(fields[_START_TIME_FIELD]) - suspended_ticks
+    return (start_ticks // 2 + 1) * 2 * tick_ns
 
 
 def _write_private_file(path: Path, text: str) -> None:
