@@ -17,7 +17,6 @@ import traceback
 from dataclasses import replace
 from functools import partial
 from importlib import import_module
-from importlib.util import find_spec, module_from_spec
 from itertools import count
 from pathlib import Path
 
@@ -77,7 +76,6 @@ def serve(machine: Path) -> None:
     mount("proc", "/proc", "proc")
     mount("sysfs", "/sys", "sysfs")
     gc.disable()  # imports create many objects and little garbage
-    _skip_package_body("pyroute2")
     # The lab module reads /proc. Importing it here saves each lab the import.
     import_module("multicast_harness._internal.engine.netns.lab")
     import_module("multicast_harness._internal.engine.netns.linux.userns")
@@ -106,16 +104,6 @@ def serve(machine: Path) -> None:
         while not following.is_wanted():
             time.sleep(_POLL_INTERVAL_S)
         _restore_kernel(number + 1)
-
-
-def _skip_package_body(name: str) -> None:
-    """Let this process import the modules of a package without running the package's ``__init__.py``.
-
-    Labs need only the message classes of pyroute2, whose package also imports all its sockets and asyncio.
-    """
-    spec = find_spec(name)
-    if spec is not None:
-        sys.modules.setdefault(name, module_from_spec(spec))
 
 
 def _save_kernel() -> int:
