@@ -8,7 +8,7 @@ from multicast_harness import rehearse
 from multicast_harness._internal.errors import ExitCode, HostRefusedError
 from multicast_harness._internal.workflows.needs.delivery import ConnectionOutcome
 from multicast_harness._internal.workflows.needs.multicast import MulticastDelivery
-from multicast_harness._internal.workflows.rehearsal.rehearser import Rehearser
+from multicast_harness._internal.workflows.rehearsal import rehearser
 from multicast_harness._internal.workflows.replica.scenario_runs import ScenarioRuns
 
 from support.sites.multicast_sites import with_querier
@@ -42,11 +42,28 @@ def test_safe_step_and_its_rollback_are_rehearsed(tmp_path):
 def test_lab_finds_a_slow_fault_that_the_needs_miss(tmp_path, monkeypatch):
     monkeypatch.setattr(MulticastDelivery, "outcome", lambda *_: ConnectionOutcome())
     old, new = with_querier("ash").write(tmp_path / "old"), with_querier("fir").write(tmp_path / "new")
-    monkeypatch.setattr(Rehearser, "_each_alternative", lambda _: ())
+    monkeypatch.setattr(rehearser.Rehearser, "_each_alternative", lambda _: ())
 
     result = rehearse(old, new, step=["apply ash", "apply fir"], fencing="none")
 
     assert (result.runbook.trial.is_rehearsed, result.runbook.trial.harmful_step) == (True, 1)
+
+
+def test_run_in_which_corosync_aborts_is_repeated_with_another_seed(monkeypatch):
+    aborts = iter(["corosync on hv1 crashed", ""])
+    monkeypatch.setattr(rehearser, "describe_aborts", lambda _: next(aborts))
+    seeds, wait = [], ScenarioRuns.wait
+
+    def record_seed(runs, key):
+        history, records = wait(runs, key)
+        seeds.append(history.plan.seed)
+        return history, records
+
+    monkeypatch.setattr(ScenarioRuns, "wait", record_seed)
+
+    result = rehearse(RUNNING, step=["restart corosync on hv1"])
+
+    assert (result.exit_code, seeds) == (ExitCode.PASSED, [1, 2])
 
 
 def test_prediction_decides_if_the_host_cannot_build_the_replica(monkeypatch):

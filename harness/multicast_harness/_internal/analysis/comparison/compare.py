@@ -23,7 +23,7 @@ from multicast_harness._internal.analysis.comparison.tolerance import tolerance_
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import ClusterLost, Membership, Record
 from multicast_harness._internal.analysis.verdicts import phrases
-from multicast_harness._internal.analysis.verdicts.host_load import _describe_aborts, end_time_s, losses
+from multicast_harness._internal.analysis.verdicts.host_load import describe_aborts, end_time_s, losses
 from multicast_harness._internal.analysis.verdicts.judge import judge_history
 from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
 from multicast_harness._internal.net.protocols.totem.effects import GatherReason
@@ -221,7 +221,7 @@ class _Pair:
         if difference.subject is DifferenceKind.VERDICT:
             receivers = None
         found = (
-            _describe_aborts(history.impairments) or losses(history, difference.until_s, receivers)
+            describe_aborts(history.impairments) or losses(history, difference.until_s, receivers)
             for history in (self._left, self._right)
         )
         return next((text for text in found if text), "")

@@ -69,7 +69,7 @@ def _place(record: HostDisturbance) -> str:
     return _QUEUES.get(record.what, record.what)
 
 
-def _describe_aborts(records: Iterable[HostDisturbance]) -> str:
+def describe_aborts(records: Iterable[HostDisturbance]) -> str:
     """Describe the corosync daemons that aborted during start-up, or return an empty string."""
     hosts = [record.host for record in records if record.what == "aborted"]
     if not hosts:

@@ -21,7 +21,7 @@ from multicast_harness._internal.analysis.verdicts.crashes import describe_crash
 from multicast_harness._internal.analysis.verdicts.delivery import evaluate_delivery, evaluate_matrix
 from multicast_harness._internal.analysis.verdicts.finding import Finding
 from multicast_harness._internal.analysis.verdicts.host_load import (
-    _describe_aborts,
+    describe_aborts,
     describe_queue_overflow,
     describe_token_timeout,
     end_time_s,
@@ -117,7 +117,7 @@ def _verdict(history: History, expectation: Expectation) -> Verdict:
     if finding.status is Status.PASSED and (limit := describe_unmodelled_balancing(history, expectation)):
         finding = replace(finding, status=Status.INCONCLUSIVE, got=f"{finding.got}, but {limit}")
     status, machine = finding.status, ""
-    aborts = _describe_aborts(history.impaired_until(end_time_s(expectation)))
+    aborts = describe_aborts(history.impaired_until(end_time_s(expectation)))
     crashes = "" if status is Status.FAILED else describe_crashes(history, end_time_s(expectation))
     if doubt := crashes or aborts or _host_interference(history, expectation, finding):
         status, machine = Status.INCONCLUSIVE, f"{doubt}, so the result is inconclusive"

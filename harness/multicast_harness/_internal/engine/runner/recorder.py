@@ -27,7 +27,7 @@ from multicast_harness._internal.analysis.observations.model import (
     Started,
 )
 from multicast_harness._internal.analysis.verdicts.crashes import describe_crashes
-from multicast_harness._internal.analysis.verdicts.host_load import _describe_aborts
+from multicast_harness._internal.analysis.verdicts.host_load import describe_aborts
 from multicast_harness._internal.analysis.verdicts.judge import Verdict, judge_history, overall
 from multicast_harness._internal.engine.common.base import Backend, Options, is_cpu_bound
 from multicast_harness._internal.engine.common.inspection import HostInspector
@@ -250,7 +250,7 @@ def impairments(records: Iterable[HostDisturbance], speed: float) -> str:
     if late_s:
         words.append(f"had scheduling delays of up to {format_elapsed(late_s)}")
     load = f"this host {' and '.join(words)}" if words else ""
-    return ", and ".join(filter(None, (_describe_aborts(records), load)))
+    return ", and ".join(filter(None, (describe_aborts(records), load)))
 
 
 def runs_real_programs(plan: Plan) -> bool:

@@ -20,7 +20,7 @@ from multicast_harness._internal.analysis.observations.model import (
 )
 from multicast_harness._internal.analysis.observations.phrases import count, format_time, names
 from multicast_harness._internal.analysis.observations.program_log import format_output, format_status
-from multicast_harness._internal.analysis.verdicts.host_load import _describe_aborts
+from multicast_harness._internal.analysis.verdicts.host_load import describe_aborts
 from multicast_harness._internal.analysis.verdicts.judge import overall
 from multicast_harness._internal.analysis.verdicts.model import Status, Verdict, _assumptions_of
 from multicast_harness._internal.net.protocols.totem.effects import GatherReason
@@ -231,7 +231,7 @@ def _host_impairments(history: History, lanes: dict[str, str]) -> Iterator[Event
 
 
 def _impaired(record: HostDisturbance) -> str:
-    if abort := _describe_aborts((record,)):
+    if abort := describe_aborts((record,)):
         return abort
     if record.count:
         return f"this host dropped {count(record.count, 'frame')} ({record.what})"

@@ -10,6 +10,7 @@ from pathlib import Path
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.verdicts.assumptions import Selector
 from multicast_harness._internal.analysis.verdicts.crashes import describe_failed_start
+from multicast_harness._internal.analysis.verdicts.host_load import describe_aborts
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.errors import HostError, HostRefusedError, RuleRejectedError, ScenarioError
@@ -41,6 +42,9 @@ from multicast_harness._internal.workflows.replica.budget import OutOfTimeError
 from multicast_harness._internal.workflows.replica.scenario_runs import ScenarioRuns
 from multicast_harness._internal.workflows.replica.site_replica import SOURCE
 from multicast_harness._internal.workflows.replica.trial_lab import StalledError
+
+_SEEDS = (1, 2, 3)
+"""The seeds of a run and of its retries. In virtual time, a race of corosync recurs with the same seed."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -235,23 +239,28 @@ class Rehearser:
         )
         return self._with_unmet_needs(trial)
 
-    def _submit(self, trial: ProcedureTrial) -> str:
+    def _submit(self, trial: ProcedureTrial, seed: int = _SEEDS[0]) -> str:
         """Queue the scenario of a trial, and return the key of its run. Without labs, the key is empty."""
         if self._runs is None:
             return ""
-        return self._runs.submit(trial.scenario, lambda: trial.scenario.sections)
+        return self._runs.submit((trial.scenario, seed), lambda: {**trial.scenario.sections, "seed": seed})
 
     def _observe(self, trial: ProcedureTrial, title: str) -> ProcedureTrial:
         """Run a predicted trial in a lab. If the lab gives no result, the trial keeps its predictions."""
         if self._runs is None:
             return trial
         self._on_progress(f"rehearsing {title}")
-        try:
-            history, _ = self._runs.wait(self._submit(trial))
-        except (OutOfTimeError, ScenarioError, HostError, RuleRejectedError, StalledError) as error:
-            reason = _describe_error(error, self._runs.backend)
-            return replace(trial, error=backends.without_backend_option(reason))
-        return self._with_observations(trial, history)
+        for seed in _SEEDS:
+            try:
+                history, _ = self._runs.wait(self._submit(trial, seed))
+            except (OutOfTimeError, ScenarioError, HostError, RuleRejectedError, StalledError) as error:
+                reason = _describe_error(error, self._runs.backend)
+                return replace(trial, error=backends.without_backend_option(reason))
+            aborts = describe_aborts(history.impairments)
+            if not aborts:
+                return self._with_observations(trial, history)
+            self._on_progress(aborts)
+        return replace(trial, error=f"{aborts} in each of {len(_SEEDS)} runs")
 
     def _with_observations(self, trial: ProcedureTrial, history: History) -> ProcedureTrial:
         """Replace the predictions of a trial with the results of its run."""
