@@ -259,7 +259,7 @@ class Rehearser:
             aborts = describe_aborts(history.impairments)
             if not aborts:
                 return self._with_observations(trial, history)
-            self._on_progress(aborts)
+            self._on_progress(f"rehearsing {title} again after a crash of corosync")
         return replace(trial, error=f"{aborts} in each of {len(_SEEDS)} runs")
 
     def _with_observations(self, trial: ProcedureTrial, history: History) -> ProcedureTrial:
