@@ -130,6 +130,18 @@ def test_change_that_may_drop_unnamed_traffic_is_unverified(check, old, before, 
     assert check(old, old.replace(before, after)).status == "unverified"
 
 
+@pytest.mark.parametrize(("groups", "status"), [("224.0.0.0/4", "unverified"), ("224.0.0.22", "failed")])
+def test_narrower_igmp_rule_fails_only_if_it_excludes_a_group(check, groups, status):
+    old = IPTABLES.replace(JUMP, f"-A INPUT -p igmp -j ACCEPT\n{JUMP}")
+    assert check(old, old.replace("-p igmp", f"-d {groups} -p igmp")).status == status
+
+
+def test_rule_file_is_unverified_if_only_its_new_version_has_crlf(check):
+    crlf = IPTABLES.replace("\n", "\r\n")
+    assert check(IPTABLES, crlf).status == "unverified"
+    assert check(crlf, crlf.replace("80,443", "80,443,8080")).status == "passed"
+
+
 def test_variables_of_an_nft_script_are_expanded(check):
     variables = "define tls = 443\ndefine web = {\n    80, # redirects\n    $tls,\n}\nflush ruleset\n"
     old = variables + NFT.replace("{ 80, 443 }", "$web")

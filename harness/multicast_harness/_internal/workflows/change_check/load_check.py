@@ -20,7 +20,7 @@ from multicast_harness._internal.errors import HostError, LabError
 from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.file_parser import InputFile
 from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.rule_files import rule_files
+from multicast_harness._internal.ingest.rule_files import loading_tool, rule_files
 from multicast_harness._internal.net.sockets.platform import is_linux
 from multicast_harness._internal.secrets import HIDDEN, redact_rules
 from multicast_harness._internal.site.rule_files import LoadError, Requirement, RuleFile
@@ -80,6 +80,12 @@ def _with_findings(result: CheckResult, findings: Sequence[_Finding]) -> CheckRe
 
 def _file_findings(old: InputFile | None, new: InputFile, site: Site, load: Loader) -> Iterator[_Finding]:
     """Load each rule set in the file ``new`` that differs from those in ``old``, and yield the findings."""
+    if old is not None and loading_tool(new) and _has_crlf(new) and not _has_crlf(old):
+        yield Unverified(
+            file=str(new.path),
+            reason=f"the file now has CRLF line endings, with which {loading_tool(new)} cannot load it",
+            remedy="save the file with LF line endings",
+        )
     running = rule_files(old) if old is not None else []
     for planned in rule_files(new):
         if any(file.lines == planned.lines for file in running):
@@ -98,6 +104,10 @@ def _file_findings(old: InputFile | None, new: InputFile, site: Site, load: Load
             yield Unverified(
                 file=str(new.path), reason=f"loading the rules was abandoned: {quote(str(error))}"
             )
+
+
+def _has_crlf(file: InputFile) -> bool:
+    return "\r\n" in file.member.text()
 
 
 def _interfaces(site: Site) -> set[str]:

@@ -388,9 +388,8 @@ class _Comparison:
 
     def _classify(self, packets: Packets) -> DroppedTraffic:
         sets = self._sets
-        is_protected = sets.intersection(packets, self._withdrawn) or sets.intersection(
-            packets, self._recorded
-        )
+        withdrawn = sets.difference(self._withdrawn, self._traffic.unicast_igmp)
+        is_protected = sets.intersection(packets, withdrawn) or sets.intersection(packets, self._recorded)
         exempt = {rule: some for rule, some in self._exempt.items() if sets.intersection(packets, some)}
         remaining = self._if_possible(sets.difference(packets, sets.union(*exempt.values())))
         if not remaining and not is_protected:

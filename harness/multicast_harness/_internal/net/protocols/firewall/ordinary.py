@@ -5,7 +5,14 @@ from __future__ import annotations
 from functools import cached_property
 
 from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6, TCP, UDP, UNTRACKED_ICMPV6
+from multicast_harness._internal.net.protocols.firewall.packet import (
+    ICMP,
+    ICMPV6,
+    IGMP,
+    TCP,
+    UDP,
+    UNTRACKED_ICMPV6,
+)
 from multicast_harness._internal.net.protocols.firewall.packet_sets import Packets, describe_packet
 from multicast_harness._internal.net.protocols.firewall.packet_state import ACK, SYN
 from multicast_harness._internal.net.protocols.firewall.set_matching import OTHER_NAME, Matcher
@@ -63,9 +70,16 @@ class Traffic:
             sets.complement(sets.where(Field.SOURCE, _RESERVED[version])),
             where(Field.SOURCE_KIND, "unicast", "local"),
             self._destinations(),
+            sets.complement(self.unicast_igmp),
             sets.where(Field.LENGTH, [(_MIN_LENGTH[version], 0xFFFF)]),
             sets.where(Field.HOPS, [(1, 255)]),
         )
+
+    @cached_property
+    def unicast_igmp(self) -> Packets:
+        """The IGMP messages that are not addressed to a group. Queriers and members do not send them."""
+        where = self._matcher.where
+        return self._sets.difference(where(Field.PROTOCOL, IGMP), where(Field.DESTINATION_KIND, "multicast"))
 
     def _destinations(self) -> Packets:
         sets, where = self._sets, self._matcher.where

@@ -282,7 +282,7 @@ def _describe_stand_ins(fault: ReplayRun) -> Iterator[str]:
     if setup.assumed_fencing:
         yield setup.assumed_fencing
     if setup.script.has_transfer:
-        yield "no log shows the congested queue, so it is assumed to delay frames by the token timeout"
+        yield "no log shows the congested queue, so it is assumed to delay frames beyond the timeouts"
     if any(episode.excess_s for episode in setup.script.episodes):
         yield "corosync logs a pause as longer than it was, so the replay shortens some pauses"
     if setup.clock.is_shortened:

@@ -9,6 +9,7 @@ from typing import Any
 from multicast_harness._internal.analysis.verdicts.availability import Period, merged
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.triggers import TriggerKind
 from multicast_harness._internal.reporting.case import IncidentFactor, ReplayStep
+from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.workflows.audit.failures import Wire, wire_failures
 from multicast_harness._internal.workflows.audit.model import BlockingPort, Failure, FailureKind, StepData
 from multicast_harness._internal.workflows.audit.returns import recovery_steps
@@ -24,6 +25,8 @@ _PHASE_SHARE = 0.45
 """The share of the token timeout by which an outage varies: one ping interval, and one hold of the token."""
 _INFERRED_SHARE = 0.25
 """The share of an inferred duration that is added to it when a remedy is tested."""
+_UNANSWERED_JOIN_TOKENS = 2.5
+"""The token timeouts after which the peers of a silent node have formed a ring without it."""
 _BULK_BITS_PER_S = 100_000_000
 PRIORITY_DSCP = "cs6"
 
@@ -224,8 +227,11 @@ class Timetable:
                 yield f"transfer{number}", flow | {"start": duration(start_s), "stop": duration(end_s)}
 
     def _queue(self, transfer: Transfer) -> StepData:
-        """Return a queue that delays each frame by the token timeout, which is twice the ping timeout."""
-        size = round(self._network.cluster.token_s * _BULK_BITS_PER_S / 8)
+        """Return a queue that delays each frame for long enough that the nodes lose each other."""
+        cluster = self._network.cluster
+        # The token timeout is twice kronosnet's ping timeout. Otherwise, the consensus must time out too.
+        delay_s = cluster.token_s * (1 if cluster.transport is Transport.KNET else _UNANSWERED_JOIN_TOKENS)
+        size = round(delay_s * _BULK_BITS_PER_S / 8)
         queue: dict[str, Any] = {"between": list(transfer.ends), "rate": f"{_BULK_BITS_PER_S // 10**6}Mbit/s"}
         queue["queue"] = size
         if self._network.audited.plan.dscp_of(self._network.cluster.name):
