@@ -188,7 +188,9 @@ def test_a_change_outside_the_model_is_unverified_at_its_line(check, addition):
     text = f"{LEFT}{addition}\n"
     code, report = check({"left.cfg": text})
     assert (code, report["status"]) == (ExitCode.UNVERIFIED, "unverified")
-    assert places(report) == [("new/left.cfg", len(text.splitlines()))]
+    # A new speed also restarts the port, which is reported for the whole file.
+    restart = [("new/left.cfg", 0)] if "speed" in addition else []
+    assert places(report) == [("new/left.cfg", len(text.splitlines())), *restart]
 
 
 @pytest.mark.parametrize(

@@ -23,7 +23,7 @@ from multicast_harness._internal.workflows.needs.delivery import (
     Connection,
     ConnectionOutcome,
     Health,
-    Route,
+    TracedRoute,
     Tracer,
 )
 from multicast_harness._internal.workflows.needs.membership import (
@@ -92,7 +92,7 @@ class Assessment:
             self._outcomes[connection] = outcome
         return outcome
 
-    def routes(self, connection: Connection) -> tuple[Route, ...]:
+    def routes(self, connection: Connection) -> tuple[TracedRoute, ...]:
         """Return the routes of a connection's requests and replies, without simulating snooping."""
         if connection.sender in self.state.off or connection.receiver in self.state.off:
             return ()

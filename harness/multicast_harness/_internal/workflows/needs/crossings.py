@@ -14,14 +14,14 @@ from typing import Generic, NamedTuple, TypeVar
 from multicast_harness._internal.net.protocols.firewall.packet import UDP, Packet
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.catalogue import Need, list_needs
-from multicast_harness._internal.workflows.needs.delivery import Connection, Route
+from multicast_harness._internal.workflows.needs.delivery import Connection, TracedRoute
 from multicast_harness._internal.workflows.needs.hops import HostHop, PortHop
 from multicast_harness._internal.workflows.needs.state import SiteState
 
 _Hop = TypeVar("_Hop", HostHop, PortHop)
 
 
-class Aspect(StrEnum):
+class TrafficAspect(StrEnum):
     """A property of the traffic at a card or port, from the most to the least fundamental."""
 
     PORT = "port"
@@ -48,8 +48,8 @@ class NewCrossing(Generic[_Hop]):
 
     hop: _Hop
     need: str
-    aspects: frozenset[Aspect]
-    switch_aspects: frozenset[Aspect] = frozenset()
+    aspects: frozenset[TrafficAspect]
+    switch_aspects: frozenset[TrafficAspect] = frozenset()
     packets: list[Packet] = field(default_factory=list, compare=False)
 
     def describe(self) -> str:
@@ -57,18 +57,18 @@ class NewCrossing(Generic[_Hop]):
         hop = self.hop
         place = hop.port.title if isinstance(hop, PortHop) else f"{hop.card.name} of {hop.card.host}"
         verb = "may cross" if hop.is_standby else "crosses"
-        aspect = next(aspect for aspect in Aspect if aspect in self.aspects)
+        aspect = next(aspect for aspect in TrafficAspect if aspect in self.aspects)
         return f"{self.need} {verb} {place} {_DIFFERENCES[aspect]}"
 
 
 _DIFFERENCES = {
-    Aspect.PORT: "for the first time",
-    Aspect.VLAN: "in a new VLAN",
-    Aspect.SENDER: "from a new address or interface",
-    Aspect.GROUP: "with a new multicast group",
-    Aspect.ADDRESS: "with a new address",
-    Aspect.PROTOCOL: "with a new protocol or port number",
-    Aspect.SIZE: "with larger packets",
+    TrafficAspect.PORT: "for the first time",
+    TrafficAspect.VLAN: "in a new VLAN",
+    TrafficAspect.SENDER: "from a new address or interface",
+    TrafficAspect.GROUP: "with a new multicast group",
+    TrafficAspect.ADDRESS: "with a new address",
+    TrafficAspect.PROTOCOL: "with a new protocol or port number",
+    TrafficAspect.SIZE: "with larger packets",
 }
 
 
@@ -83,7 +83,7 @@ class NewCrossings(NamedTuple):
 class _ProvenTraffic:
     """The traffic that has crossed one card or physical port."""
 
-    values: set[tuple[Aspect, Hashable]] = field(default_factory=set)
+    values: set[tuple[TrafficAspect, Hashable]] = field(default_factory=set)
     largest_size: int = 0
 
 
@@ -105,7 +105,10 @@ class ProvenPaths:
 
     @staticmethod
     def _record(
-        tested: dict[Hashable, _ProvenTraffic], connection: Connection, route: Route, hop: HostHop | PortHop
+        tested: dict[Hashable, _ProvenTraffic],
+        connection: Connection,
+        route: TracedRoute,
+        hop: HostHop | PortHop,
     ) -> None:
         for place in (*_places(hop), *_switches(hop)):
             traffic = tested.setdefault(place, _ProvenTraffic())
@@ -137,25 +140,25 @@ class ProvenPaths:
         return NewCrossings(cards=list(cards.values()), ports=list(ports.values()))
 
     def _new_aspects(
-        self, connection: Connection, route: Route, hop: HostHop | PortHop, places: Iterable[Hashable]
-    ) -> frozenset[Aspect]:
+        self, connection: Connection, route: TracedRoute, hop: HostHop | PortHop, places: Iterable[Hashable]
+    ) -> frozenset[TrafficAspect]:
         # A standby link is untested in both states, so it matters only if it must take over other traffic.
         tested = self._available if hop.is_standby else self._active
         aspects = set()
         for place in places:
             traffic = tested.get(place)
             if traffic is None:
-                aspects.add(Aspect.PORT)
+                aspects.add(TrafficAspect.PORT)
                 traffic = _ProvenTraffic()
             for aspect, value in _values(connection, route, hop):
                 if (aspect, value) not in traffic.values:
                     aspects.add(aspect)
             if route.size > traffic.largest_size:
-                aspects.add(Aspect.SIZE)
+                aspects.add(TrafficAspect.SIZE)
         return frozenset(aspects)
 
 
-def traced_routes(state: SiteState) -> Iterator[tuple[Need, Connection, Route]]:
+def traced_routes(state: SiteState) -> Iterator[tuple[Need, Connection, TracedRoute]]:
     """Yield each route of each connection that the cluster needs in a state."""
     assessment = Assessment(state)
     for need in list_needs(state):
@@ -179,19 +182,19 @@ def _switches(hop: HostHop | PortHop) -> list[Hashable]:
 
 
 def _values(
-    connection: Connection, route: Route, hop: HostHop | PortHop
-) -> Iterator[tuple[Aspect, Hashable]]:
+    connection: Connection, route: TracedRoute, hop: HostHop | PortHop
+) -> Iterator[tuple[TrafficAspect, Hashable]]:
     """Yield the properties of a connection's packets at a hop, except for their size."""
     if isinstance(hop, HostHop):
         vlan = hop.tag
-        yield Aspect.SENDER, hop.layers
+        yield TrafficAspect.SENDER, hop.layers
     else:
         vlan = hop.vlan
         if hop.sender:
-            yield Aspect.SENDER, (route.packet.source, hop.sender)
-    yield Aspect.VLAN, vlan
+            yield TrafficAspect.SENDER, (route.packet.source, hop.sender)
+    yield TrafficAspect.VLAN, vlan
     if connection.group is not None and connection.protocol == UDP:
-        yield Aspect.GROUP, (connection.group, vlan)
-    yield Aspect.ADDRESS, route.packet.source
-    yield Aspect.ADDRESS, route.packet.destination
-    yield Aspect.PROTOCOL, (connection.protocol, connection.port)
+        yield TrafficAspect.GROUP, (connection.group, vlan)
+    yield TrafficAspect.ADDRESS, route.packet.source
+    yield TrafficAspect.ADDRESS, route.packet.destination
+    yield TrafficAspect.PROTOCOL, (connection.protocol, connection.port)

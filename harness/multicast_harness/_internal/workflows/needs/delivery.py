@@ -71,7 +71,7 @@ class Connection:
     needs_equal_mtus: bool = False
 
 
-class Route(NamedTuple):
+class TracedRoute(NamedTuple):
     """The way of a connection in one direction. ``size`` is its largest packet that all MTUs allow."""
 
     packet: Packet
@@ -95,7 +95,7 @@ class ConnectionOutcome:
     mtu: int = 0
     place: tuple[str, int] | None = None
     needs_tracking: bool = False
-    routes: tuple[Route, ...] = field(default=(), compare=False, repr=False)
+    routes: tuple[TracedRoute, ...] = field(default=(), compare=False, repr=False)
 
 
 class _Undeliverable(Exception):  # noqa: N818  a result rather than an error
@@ -490,11 +490,11 @@ def _mark_routed(hops: Sequence[HostHop | PortHop], direction: str) -> Iterator[
         yield replace(hop, routed=direction) if isinstance(hop, PortHop) else hop
 
 
-def _as_route(connection: Connection, path: _Path, packet: Packet) -> Route:
+def _as_route(connection: Connection, path: _Path, packet: Packet) -> TracedRoute:
     size = min(mtu for mtu, _ in path.limits)
     if connection.size:
         size = min(size, connection.size)
-    return Route(packet=packet, hops=path.hops, size=size)
+    return TracedRoute(packet=packet, hops=path.hops, size=size)
 
 
 def _first_packet(connection: Connection, source: Address) -> Packet:

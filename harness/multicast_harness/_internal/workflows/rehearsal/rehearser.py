@@ -21,7 +21,7 @@ from multicast_harness._internal.workflows.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.procedures.ordering.candidates import (
-    Alternative,
+    AlternativeProcedure,
     alternatives,
     best_order,
 )
@@ -147,7 +147,7 @@ class Rehearser:
         else:
             self._first_procedure = with_shared_copy(given)
             has_order = True  # No search has ruled out a safe order.
-        self._found_alternatives: list[Alternative] = []
+        self._found_alternatives: list[AlternativeProcedure] = []
         self._further_alternatives = alternatives(parser, has_order=has_order, on_progress=on_progress)
 
     def use_labs(self, runs: ScenarioRuns) -> None:
@@ -203,7 +203,7 @@ class Rehearser:
             observed[number] = self._observe(rollback, f"the way back from step {number}")
         return observed
 
-    def _each_alternative(self) -> Iterator[Alternative]:
+    def _each_alternative(self) -> Iterator[AlternativeProcedure]:
         """Yield the alternatives that an earlier run has found, and then continue its search."""
         yield from self._found_alternatives
         for alternative in self._further_alternatives:

@@ -25,9 +25,9 @@ from multicast_harness._internal.site.port_index import member_vlans
 from multicast_harness._internal.workflows.change_check.line_diff import Unverified
 from multicast_harness._internal.workflows.needs.cablings.open_links import End
 from multicast_harness._internal.workflows.needs.crossings import (
-    Aspect,
     NewCrossing,
     ProvenPaths,
+    TrafficAspect,
     traced_routes,
 )
 from multicast_harness._internal.workflows.needs.hops import HostHop, PortHop
@@ -37,14 +37,14 @@ from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.needs.switching import VlanSegment
 
 _Crossing = NewCrossing[HostHop] | NewCrossing[PortHop]
-_NEW_PATH = frozenset({Aspect.PORT, Aspect.VLAN})
-_OF_ONE_HOST = frozenset({Aspect.SENDER, Aspect.ADDRESS})
+_NEW_PATH = frozenset({TrafficAspect.PORT, TrafficAspect.VLAN})
+_OF_ONE_HOST = frozenset({TrafficAspect.SENDER, TrafficAspect.ADDRESS})
 _ASPECTS = {
-    Selector.ANY: frozenset(Aspect),
-    Selector.SENDER: frozenset({Aspect.PORT, Aspect.VLAN, Aspect.SENDER}),
-    Selector.FRAME: frozenset({Aspect.PORT, Aspect.VLAN, Aspect.SIZE}),
+    Selector.ANY: frozenset(TrafficAspect),
+    Selector.SENDER: frozenset({TrafficAspect.PORT, TrafficAspect.VLAN, TrafficAspect.SENDER}),
+    Selector.FRAME: frozenset({TrafficAspect.PORT, TrafficAspect.VLAN, TrafficAspect.SIZE}),
     Selector.UNTAGGED: _NEW_PATH,
-    Selector.MULTICAST: frozenset({Aspect.GROUP}),
+    Selector.MULTICAST: frozenset({TrafficAspect.GROUP}),
 }
 """The differences in the traffic to which each kind of line can react."""
 
@@ -199,7 +199,7 @@ def _can_react(line: IgnoredLine, crossing: _Crossing, state: SiteState) -> bool
     if line.is_failover:
         return False
     # A new group also depends on IGMP, which the needs do not trace.
-    has_new_group = Aspect.GROUP in crossing.aspects
+    has_new_group = TrafficAspect.GROUP in crossing.aspects
     if line.vlan_filter is not None and not has_new_group:
         return any(denies_packet(line.vlan_filter.entries, packet) for packet in crossing.packets)
     if line.ruleset is not None and isinstance(crossing.hop, HostHop):

@@ -21,7 +21,7 @@ from multicast_harness._internal.workflows.needs.cablings.search import (
     Cablings,
 )
 from multicast_harness._internal.workflows.needs.cablings.snooping import question_about_snooping
-from multicast_harness._internal.workflows.needs.crossings import Aspect, NewCrossing, ProvenPaths
+from multicast_harness._internal.workflows.needs.crossings import NewCrossing, ProvenPaths, TrafficAspect
 from multicast_harness._internal.workflows.needs.hops import HostHop
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.needs.switching import ActivePort
@@ -184,7 +184,9 @@ class _DoubtSearch:
                     question = f"{at_card.need} needs {demand}: does {subject} allow that?"
                     return self._doubt(question, self._step_for(card, state))
             for at_port in crossings.ports:
-                is_untested = not at_port.aspects.isdisjoint({Aspect.PORT, Aspect.VLAN, Aspect.SIZE})
+                is_untested = not at_port.aspects.isdisjoint(
+                    {TrafficAspect.PORT, TrafficAspect.VLAN, TrafficAspect.SIZE}
+                )
                 if is_untested and _is_unknown_link_end(at_port.hop.port):
                     question = f"which port of {at_port.hop.port.switch} leads to the other switch?"
                     return self._doubt(f"{at_port.describe()}: {question}")
@@ -205,18 +207,22 @@ class _DoubtSearch:
         """Return what a new crossing demands of the card's port, or an empty string if any port allows it."""
         hop, aspects = crossing.hop, crossing.aspects
         host = state.hosts[hop.card.host]
-        is_new_card = Aspect.PORT in aspects
+        is_new_card = TrafficAspect.PORT in aspects
         if is_new_card and not hop.is_standby and self._leaves_a_card(hop.card.host, state):
             return "a failover"
         if is_new_card and state.cables[hop.card].switch != STAND_IN:
             return "a port that it does not use today"
-        if Aspect.VLAN in aspects and (hop.tag or not is_new_card):
+        if TrafficAspect.VLAN in aspects and (hop.tag or not is_new_card):
             return f"VLAN {hop.tag}" if hop.tag else "untagged frames"
         mtu = min(host.tracer.mtu(name) for name in hop.layers)
-        if Aspect.SIZE in aspects and mtu > STANDARD_MTU:
+        if TrafficAspect.SIZE in aspects and mtu > STANDARD_MTU:
             return f"an MTU of {mtu}"
         sends_multicast = any(config.transport.needs_multicast for config in state.running.values())
-        if Aspect.ADDRESS in aspects and sends_multicast and not self._old.config.transport.needs_multicast:
+        if (
+            TrafficAspect.ADDRESS in aspects
+            and sends_multicast
+            and not self._old.config.transport.needs_multicast
+        ):
             return "multicast"
         return ""
 

@@ -16,7 +16,7 @@ from multicast_harness._internal.workflows.procedures.ordering.steps import fina
 from multicast_harness._internal.workflows.procedures.ordering.syntax import StepParser
 
 
-class Alternative(NamedTuple):
+class AlternativeProcedure(NamedTuple):
     """A procedure to try if the first one fails.
 
     ``is_order`` is true if it needs no extra measure, such as a temporary link or a stop of all nodes.
@@ -43,7 +43,7 @@ def best_order(parser: StepParser, *, stops_nodes: bool = False) -> tuple[Rollou
 
 def alternatives(
     parser: StepParser, *, has_order: bool, on_progress: Callable[[str], None]
-) -> Iterator[Alternative]:
+) -> Iterator[AlternativeProcedure]:
     """Yield the procedures to try, the least disruptive first.
 
     ``has_order`` is false if a search has already shown that no order is safe.
@@ -53,15 +53,15 @@ def alternatives(
         for stops_nodes in (False, True):
             procedure, is_safe = best_order(parser, stops_nodes=stops_nodes)
             if is_safe:
-                yield Alternative(procedure, is_order=True)
+                yield AlternativeProcedure(procedure, is_order=True)
     if not OrderSearch(parser, goal).pending(start):
         return  # The steps are maintenance that changes no file.
 
     on_progress("searching for a procedure")
     without_device = with_device_removed(parser, start, goal)
     if without_device:
-        yield Alternative(without_device, is_order=True)
+        yield AlternativeProcedure(without_device, is_order=True)
     first_with_link = next(with_temporary_link(parser, start, goal), None)
     if first_with_link:
-        yield Alternative(first_with_link, is_order=False)
-    yield Alternative(with_full_stop(parser, start, goal), is_order=False)
+        yield AlternativeProcedure(first_with_link, is_order=False)
+    yield AlternativeProcedure(with_full_stop(parser, start, goal), is_order=False)
