@@ -106,6 +106,8 @@ def format_remedy(traffic: str, advice: Mapping[str, Advice]) -> str:
         for commands, names in hosts.items()
         if commands
     ]
+    if "pvesh" in programs:
+        parts.append("this needs quorum, so first run pve-firewall stop on a node that lacks it")
     return f"{text}: {'; '.join(parts)}" if parts else text
 
 
