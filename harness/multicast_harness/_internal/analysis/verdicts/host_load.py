@@ -13,6 +13,7 @@ written. This casts doubt on every later result, whether it passed or failed.
 
 from __future__ import annotations
 
+import math
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import replace
@@ -77,9 +78,10 @@ def describe_aborts(records: Iterable[HostDisturbance]) -> str:
     return f"corosync on {phrases.listed(hosts)} crashed in a known start-up race"
 
 
-def lateness_s(history: History, until_s: float) -> float:
-    """Return the test host's worst scheduling delay up to ``until_s``, in seconds of scenario time."""
-    late = (record.late_s for record in history.impaired_until(until_s) if record.what == "late")
+def lateness_s(history: History, until_s: float, from_s: float = -math.inf) -> float:
+    """Return the test host's worst scheduling delay in a period, in seconds of scenario time."""
+    records = history.impaired_until(until_s)
+    late = (record.late_s for record in records if record.what == "late" and record.at_s >= from_s)
     return max(late, default=0.0)
 
 

@@ -248,8 +248,9 @@ def with_selected_default(
         if entry.get("vlans"):
             entry["vlans"] = {number: dict(vlan) for number, vlan in entry["vlans"].items()}
             places = list(entry["vlans"].values())
-        for place in places if selected.key not in original else ():
-            _set_if_absent(place, selected.key, selected.value)
+        if selected.key not in original:
+            for place in places:
+                _set_if_absent(place, selected.key, selected.value)
     return entries
 
 

@@ -90,9 +90,10 @@ class Forecast:
         )
         # The symptom of a host that the model lacks is not reproduced.
         differences += [Property(Aspect.MEMBERSHIP, (node,)) for node in observed.views if node not in nodes]
-        for pair, has_arrived in observed.probes.items() if self.symptom.probes else ():
-            if not has_arrived and pair not in self.symptom.probes:
-                differences.append(Property(Aspect.MULTICAST, pair))
+        if self.symptom.probes:
+            for pair, has_arrived in observed.probes.items():
+                if not has_arrived and pair not in self.symptom.probes:
+                    differences.append(Property(Aspect.MULTICAST, pair))
         return differences
 
 

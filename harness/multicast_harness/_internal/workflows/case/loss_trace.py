@@ -99,9 +99,10 @@ def with_directions(predicted: Forecast, observed: Symptom, batch: TimedBatch, t
     names = _endpoint_names(predicted.plan, cluster, traffic)
     lost = _lasting_losses(_probe(predicted.variant, cluster, batch).unicast_losses, names)
     directions = {}
-    for direction in one_way if lost else ():
-        is_lost = (direction.sender, direction.receiver) in lost
-        directions[direction] = Delivery.NONE if is_lost else Delivery.ALL
+    if lost:
+        for direction in one_way:
+            is_lost = (direction.sender, direction.receiver) in lost
+            directions[direction] = Delivery.NONE if is_lost else Delivery.ALL
     symptom = replace(predicted.health.symptom, directions=directions)
     return replace(predicted, health=replace(predicted.health, symptom=symptom))
 

@@ -119,10 +119,11 @@ def _host_commands(cause: Cause, reading: Reading) -> list[HostCommands]:
     by_host = {host: (commands, undo) for host, commands, undo in cause.host_commands}
     # A rule supplies no commands for a filter that several hosts have, because it names no single site.
     flows: dict[str, list[HostFlow]] = {}
-    for evidence in cause.supports if cause.key.startswith("host-firewall-") else ():
-        for fact in evidence.facts:
-            if isinstance(fact, HostFilter) and fact.where and fact.where not in by_host:
-                flows.setdefault(fact.where, []).extend(filtered_flows(reading.facts, fact))
+    if cause.key.startswith("host-firewall-"):
+        for evidence in cause.supports:
+            for fact in evidence.facts:
+                if isinstance(fact, HostFilter) and fact.where and fact.where not in by_host:
+                    flows.setdefault(fact.where, []).extend(filtered_flows(reading.facts, fact))
     for host, blocked in flows.items():
         advice = advise(reading.facts, host, blocked)
         by_host[host] = advice.commands, advice.undo

@@ -138,7 +138,9 @@ def raise_version(files: PlannedFiles) -> None:
         for local in changed:
             if member.path == _SHARED_COPY and (member.host, member.text()) == (local.host, local.text()):
                 files.update(member, files.text(local), member.host)
-    for member in copies if highest else ():
+    if not highest:
+        return
+    for member in copies:
         text = with_setting(files.text(member), "totem", "config_version", str(highest + 1))
         files.update(member, text, member.host or ALL_NODES)
 

@@ -49,10 +49,12 @@ def with_recorded_state(versions: Versions, old: Site) -> Versions:
 
 def _recorded_states(site: Site, host_names: list[str]) -> dict[str, RecordedState]:
     """Return the state that each archive of a site records, by the name of its host."""
+    if not site.inputs.snapshots:
+        return {}
+    from multicast_harness._internal.workflows.replica.kernel_state.hosts import Snapshots  # noqa: PLC0415  only archives need it
+
     recorded = {}
     for snapshot in site.inputs.snapshots:
-        from multicast_harness._internal.workflows.replica.kernel_state.hosts import Snapshots  # noqa: PLC0415  only archives need it
-
         single_archive = replace(site.inputs, snapshots=(snapshot,))
         try:
             (host_state,) = Snapshots(single_archive, has_lacp=True).hosts

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.host_load import scheduling_delay
+from multicast_harness._internal.analysis.verdicts.host_load import lateness_s, scheduling_delay
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.engine.runner.retry import UNNOTICED_TOKEN_SHARE
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
@@ -47,8 +47,7 @@ def load_assumptions(history: History, first_step_s: float) -> Iterator[Assumpti
     Such a delay can shorten an outage, or stop the timers of all nodes during it. A delay that was recorded
     before the first step, such as a slow set-up of the lab, cannot do so.
     """
-    records = history.impaired_until(history.plan.duration_s)
-    delay_s = max((record.late_s for record in records if record.at_s >= first_step_s), default=0.0)
+    delay_s = lateness_s(history, history.plan.duration_s, from_s=first_step_s)
     timeouts_s = [tool.token_s for tool in history.plan.tools if isinstance(tool, PlanCorosync)]
     if delay_s >= UNNOTICED_TOKEN_SHARE * min(timeouts_s):
         reason = f"{scheduling_delay(delay_s)}, which may have shortened an outage in the lab"

@@ -38,13 +38,13 @@ def interrupted_cards(transition: StepTransition) -> set[Card]:
 
 def _restarted_cards(transition: StepTransition) -> set[Card]:
     """Return the cards that gain or regain their carrier in a step."""
+    after = transition.after
     cards: set[Card] = set()
+    reloading: set[str] = set()
     for phase in list_phases(transition):
         cards |= phase.state.outage.cards
-        for card in transition.after.switching.port_of:
-            if transition.after.cables[card].switch in phase.state.off - transition.after.off:
-                cards.add(card)  # Its switch reloads.
-    return cards
+        reloading |= phase.state.off - after.off
+    return cards | {card for card in after.switching.port_of if after.cables[card].switch in reloading}
 
 
 def member_guards(transition: StepTransition) -> list[CommandBlock]:
