@@ -142,6 +142,12 @@ def test_rule_file_is_unverified_if_only_its_new_version_has_crlf(check):
     assert check(crlf, crlf.replace("80,443", "80,443,8080")).status == "passed"
 
 
+def test_added_rule_file_with_crlf_is_an_assumption(check_hosts):
+    host = {"interfaces": "auto eno1\niface eno1 inet dhcp\n"}
+    report = check_hosts(host, host | {"rules.v4": OPEN.replace("\n", "\r\n")})
+    assert "rules-not-loaded" in {entry.code.value for entry in report.result.assumptions}
+
+
 def test_variables_of_an_nft_script_are_expanded(check):
     variables = "define tls = 443\ndefine web = {\n    80, # redirects\n    $tls,\n}\nflush ruleset\n"
     old = variables + NFT.replace("{ 80, 443 }", "$web")

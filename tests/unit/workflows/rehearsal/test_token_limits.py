@@ -8,6 +8,7 @@ from multicast_harness._internal.workflows.rehearsal.multicast_timers import Mul
 from multicast_harness._internal.workflows.rehearsal.network import RehearsalNetwork
 from multicast_harness._internal.workflows.rehearsal.scenario import RehearsalScenario
 from multicast_harness._internal.workflows.rehearsal.schedule import schedule
+from multicast_harness._internal.workflows.rehearsal.token_limits import FEWER_ROTATIONS, PACED_TOKEN
 from multicast_harness._internal.workflows.replica.kernel_state.daemon_files import COROSYNC
 from multicast_harness._internal.workflows.replica.site_replica import plan_of
 
@@ -18,12 +19,16 @@ pytestmark = pytest.mark.slow
 
 
 def sections_of(folder, site, *, is_virtual=True):
+    return scenario_of(folder, site, is_virtual=is_virtual).sections
+
+
+def scenario_of(folder, site, *, is_virtual=True):
     parser = parser_for(folder, site)
     network = RehearsalNetwork([parser.old])
     slots = schedule(
         parser.old, perform_all(parser, "wait 5s"), MulticastTimers(network), ends_with_restarts=False
     )
-    return RehearsalScenario(slots, network, fences=False, is_virtual=is_virtual).sections
+    return RehearsalScenario(slots, network, fences=False, is_virtual=is_virtual)
 
 
 def with_totem_setting(line):
@@ -63,3 +68,18 @@ def test_token_is_paced_only_for_a_broken_multicast_cluster_in_virtual_time(
 
     paced = {host.owner for host in plan.hosts if any(command.argv[0] == "tc" for command in host.commands)}
     assert paced == (set(site.nodes) if is_paced else set())
+
+
+@pytest.mark.parametrize(
+    ("site", "expected"),
+    [
+        (Site(), {FEWER_ROTATIONS}),
+        (with_totem_setting("miss_count_const: 10"), set()),
+        (WITHOUT_QUERIER, {FEWER_ROTATIONS, PACED_TOKEN}),
+    ],
+)
+def test_each_limit_on_the_token_is_an_assumption(tmp_path, site, expected):
+    scenario = scenario_of(tmp_path, site)
+
+    assert scenario.sections
+    assert scenario.assumptions.keys() & {FEWER_ROTATIONS, PACED_TOKEN} == expected

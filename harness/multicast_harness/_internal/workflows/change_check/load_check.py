@@ -80,12 +80,16 @@ def _with_findings(result: CheckResult, findings: Sequence[_Finding]) -> CheckRe
 
 def _file_findings(old: InputFile | None, new: InputFile, site: Site, load: Loader) -> Iterator[_Finding]:
     """Load each rule set in the file ``new`` that differs from those in ``old``, and yield the findings."""
-    if old is not None and loading_tool(new) and _has_crlf(new) and not _has_crlf(old):
-        yield Unverified(
-            file=str(new.path),
-            reason=f"the file now has CRLF line endings, with which {loading_tool(new)} cannot load it",
-            remedy="save the file with LF line endings",
-        )
+    if (tool := loading_tool(new)) and _has_crlf(new):
+        if old is None:
+            reason = f"the file is assumed to be installed with LF line endings, because {tool} rejects CRLF"
+            yield AssumptionCode.RULES_NOT_LOADED.assumption(file=str(new.path), reason=reason)
+        elif not _has_crlf(old):  # Otherwise, the copies were converted, because the host loads the old file.
+            yield Unverified(
+                file=str(new.path),
+                reason=f"the file now has CRLF line endings, with which {tool} cannot load it",
+                remedy="save the file with LF line endings",
+            )
     running = rule_files(old) if old is not None else []
     for planned in rule_files(new):
         if any(file.lines == planned.lines for file in running):

@@ -42,6 +42,8 @@ from multicast_harness._internal.workflows.rehearsal.schedule import (
 )
 from multicast_harness._internal.workflows.rehearsal.switch_outages import outage_steps
 from multicast_harness._internal.workflows.rehearsal.token_limits import (
+    FEWER_ROTATIONS,
+    PACED_TOKEN,
     idle_rotation_section,
     pacing_commands,
 )
@@ -102,6 +104,8 @@ class RehearsalScenario:
             ever_running.update(state.running)
         self.nodes = [node for node in self._setting.nodes if node in ever_running]
         self.assumptions = dict.fromkeys(network.assumptions)
+        if self._paces_token:
+            self.assumptions[PACED_TOKEN] = None
         self._blocks: dict[str, Section] = {}
         self._block_names_by_text: dict[str, str] = {}
         self._applied: dict[str, _Applied] = {}
@@ -348,7 +352,9 @@ class RehearsalScenario:
     def _record_file(self, config: ClusterConfig) -> str:
         """Store the block and the assumptions of a corosync.conf, and return the name of the block."""
         text, omissions = lab_corosync_file(config)
-        text += idle_rotation_section(config, self._states)
+        if section := idle_rotation_section(config, self._states):
+            text += section
+            self.assumptions[FEWER_ROTATIONS] = None
         self.assumptions |= dict.fromkeys(omissions)
         if text not in self._block_names_by_text:
             block_name = f"corosync-conf-{len(self._block_names_by_text) + 1}"

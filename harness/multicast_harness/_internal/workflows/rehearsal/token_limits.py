@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.linux_commands import LinuxCommand, parse_command
 from multicast_harness._internal.workflows.needs.state import SiteState
+from multicast_harness._internal.workflows.replica.site_replica import SOURCE
 
 _IDLE_ROTATIONS = 8
 """The rotations after the last message, which are 30 by default.
@@ -18,6 +20,12 @@ _PACKETS_PER_NODE_S = 100
 _BURST_PACKETS = 200
 _OVERHEAD_BYTES = 10_000
 """The bytes that are added to the size of each packet, so that a byte rate limits the number of packets."""
+FEWER_ROTATIONS = AssumptionCode.REPLICA_STAND_IN.assumption(
+    file=SOURCE, reason=f"an idle ring holds its token after {_IDLE_ROTATIONS} rotations instead of 30"
+)
+PACED_TOKEN = AssumptionCode.REPLICA_STAND_IN.assumption(
+    file=SOURCE, reason="the nodes limit their UDP packet rate, so a broken ring passes its token more slowly"
+)
 
 
 def idle_rotation_section(config: ClusterConfig, states: Sequence[SiteState]) -> str:

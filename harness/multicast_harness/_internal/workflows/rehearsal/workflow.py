@@ -355,6 +355,9 @@ def _assumptions(request: RehearsalRequest, trial: ProcedureTrial, why_derived: 
     yield from request.rollout.dependencies.crossed_lines(request.rollout.parser.new)
     for reason in _differences_from_site(request.rollout, trial.scenario.slots, why_derived):
         yield AssumptionCode.REPLICA_STAND_IN.assumption(file=SOURCE, reason=reason)
+    if request.rollout.parser.old.setting.drops_multicast:
+        reason = "the network is assumed to drop multicast and to deliver unicast, as the archives suggest"
+        yield AssumptionCode.REPLICA_STAND_IN.assumption(file=SOURCE, reason=reason)
     yield from length_assumptions(trial.scenario.slots)
     if trial.is_rehearsed:
         yield from trial.scenario.assumptions
