@@ -24,7 +24,7 @@ CLUSTER_UNITS = (
 )
 _BOOT_S = 20
 """Much shorter than a rehearsal assumes, so that a check cannot rely on the absence of the node."""
-_NETWORK_MANAGER_CONF = """[main]
+NETWORK_MANAGER_CONF = """[main]
 plugins=keyfile
 no-auto-default=*
 dns=none
@@ -40,7 +40,7 @@ level=WARN
 """
 # NetworkManager and systemd-networkd do not wait for udev if /sys is read-only. The devices stay writable.
 _PROTECT_SYS = "mount --bind /sys/devices /sys/devices; mount -o remount,bind,ro /sys"
-_WITHOUT_UDEV = "exec unshare -m sh -ec '" + _PROTECT_SYS + "; exec {}'"
+WITHOUT_UDEV = "exec unshare -m sh -ec '" + _PROTECT_SYS + "; exec {}'"
 # Real-time processes have no timer slack, and locking memory is slow in User Mode Linux.
 _UNPRIVILEGED = "exec setpriv --bounding-set -sys_nice,-ipc_lock,-sys_resource"
 _CAUSED_BY_THE_LAB = re.compile("Could not (set SCHED_RR|set priority|increase RLIMIT_MEMLOCK|lock memory)")
@@ -108,15 +108,15 @@ class Host(Node):
             self._add_dbus()
             self.services.add(Unit(name="netplan-ovs-cleanup", is_enabled=False))
             prepare = "install -d -o systemd-network /run/systemd/netif; /usr/lib/netplan/generate; "
-            command = prepare + _WITHOUT_UDEV.format("/usr/lib/systemd/systemd-networkd")
+            command = prepare + WITHOUT_UDEV.format("/usr/lib/systemd/systemd-networkd")
             unit = Daemon(name="systemd-networkd", node=self, start_command=command, after=("dbus",))
         else:
             self._add_dbus()
-            self.write("/etc/NetworkManager/NetworkManager.conf", _NETWORK_MANAGER_CONF)
+            self.write("/etc/NetworkManager/NetworkManager.conf", NETWORK_MANAGER_CONF)
             unit = Daemon(
                 name="NetworkManager",
                 node=self,
-                start_command=_WITHOUT_UDEV.format("NetworkManager --debug"),
+                start_command=WITHOUT_UDEV.format("NetworkManager --debug"),
                 ready_command="nm-online --wait-for-startup --quiet --timeout 60",
                 after=("dbus", "firewalld"),
             )

@@ -149,6 +149,7 @@ class AssumptionCode(StrEnum):
     LINK_PORTS = "link-ports", AssumptionKind.GUESS
     SUBNET = "subnet", AssumptionKind.GUESS
     HOST_INTERFACE = "host-interface", AssumptionKind.GUESS
+    NETWORK_TOOL = "network-tool", AssumptionKind.GUESS
     MTU = "mtu", AssumptionKind.GUESS
     BOND_TIMERS = "bond-timers", AssumptionKind.GUESS
     INTERRUPTION_LENGTH = "interruption-length", AssumptionKind.GUESS

@@ -8,6 +8,7 @@ from dataclasses import dataclass, fields
 NO_FENCING = "none"
 FLAGS = {
     "platform": "--platform",
+    "network_tool": "--network-tool",
     "vlan": "--vlan",
     "profile": "--profile",
     "fencing": "--fencing",
@@ -49,6 +50,7 @@ class SiteOptions:
     """
 
     platform: str = ""
+    network_tool: str = ""
     vlan: int | None = None
     profile: tuple[str, ...] = ()
     fencing: str | None = None

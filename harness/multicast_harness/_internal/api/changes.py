@@ -60,6 +60,7 @@ def check_change(  # noqa: PLR0913  one parameter for each option
     alternatives: int = 0,
     profile: Sequence[FilePath] | FilePath = (),
     platform: str = "",
+    network_tool: str = "",
     executor: Batch | None = None,
     on_progress: Callable[[str], None] = lambda _: None,
     on_inputs: Callable[[Sequence[Path]], None] = lambda _: None,
@@ -89,7 +90,12 @@ def check_change(  # noqa: PLR0913  one parameter for each option
         if path is not None and not path.exists():
             raise ArgumentError(parameter, f"{path} does not exist")
     given = parse_site_options(
-        platform=platform, profile=profile, fencing=fencing, flows=flows, ignore_needs=ignore_needs
+        platform=platform,
+        network_tool=network_tool,
+        profile=profile,
+        fencing=fencing,
+        flows=flows,
+        ignore_needs=ignore_needs,
     )
     if vlan is not None and need_options(given, require_healthy=require_healthy) != NeedOptions():
         raise ArgumentError("vlan", "the needs of the cluster are not evaluated for a single VLAN")

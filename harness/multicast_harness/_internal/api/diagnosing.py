@@ -25,6 +25,7 @@ def diagnose_case(  # noqa: PLR0913  one parameter for each option
     lab: bool = True,
     lab_within_s: float | None = None,
     platform: str = "",
+    network_tool: str = "",
     vlan: int | None = None,
     profile: Iterable[FilePath] | FilePath = (),
     fencing: str | None = None,
@@ -51,7 +52,13 @@ def diagnose_case(  # noqa: PLR0913  one parameter for each option
     needs = [flow for flow in all_flows if flow.strip().lower().startswith(_NEED_PREFIXES)]
     multicast = tuple(parse_flow(flow) for flow in all_flows if flow not in needs)
     options = parse_site_options(
-        platform=platform, vlan=vlan, profile=profile, fencing=fencing, flows=needs, ignore_needs=ignore_needs
+        platform=platform,
+        network_tool=network_tool,
+        vlan=vlan,
+        profile=profile,
+        fencing=fencing,
+        flows=needs,
+        ignore_needs=ignore_needs,
     )
     site = load_site(as_strings(files), options, skip_damaged=True)
     if options.profile:

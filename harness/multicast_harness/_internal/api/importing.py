@@ -42,6 +42,7 @@ def import_configurations(
     *,
     vlan: int | None = None,
     platform: str = "",
+    network_tool: str = "",
     path: FilePath | None = None,
     profile: Iterable[FilePath] | FilePath = (),
     fencing: str | None = None,
@@ -56,7 +57,9 @@ def import_configurations(
         raise ArgumentError("path", f"{os.fspath(path)} exists; use mcast import -o to update a scenario")
     paths = [files] if isinstance(files, str | Path) else list(files)
     names = tuple(str(Path(file)) for file in paths)
-    options = parse_site_options(platform=platform, vlan=vlan, profile=profile, fencing=fencing)
+    options = parse_site_options(
+        platform=platform, network_tool=network_tool, vlan=vlan, profile=profile, fencing=fencing
+    )
     folder = None if path is None else Path(path).parent
     text = imported_text(names, options, folder)
     return store_scenario(text, None, path)
@@ -76,9 +79,7 @@ def imported_text(
             f"{names}: configuration format not recognised; use mcast import --platform to specify it"
         )
     valid = valid_network(site, folder)
-    return with_origin(
-        scenario_text(valid.draft, (), max_speed=valid.speed), site.checksums, folder, options.platform
-    )
+    return with_origin(scenario_text(valid.draft, (), max_speed=valid.speed), site.checksums, folder, options)
 
 
 def read_inputs(files: tuple[str, ...], options: SiteOptions = NO_OPTIONS) -> Site:

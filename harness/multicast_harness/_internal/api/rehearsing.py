@@ -39,6 +39,7 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     step: Sequence[str] = (),
     rollback: bool = False,
     platform: str = "",
+    network_tool: str = "",
     profile: Sequence[FilePath] | FilePath = (),
     fencing: str | None = None,
     flows: Sequence[str] = (),
@@ -76,7 +77,12 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
             raise ArgumentError(parameter, f"{path} does not exist")
     before, planned = Path(old), None if new is None else Path(new)
     given = parse_site_options(
-        platform=platform, profile=profile, fencing=fencing, flows=flows, ignore_needs=ignore_needs
+        platform=platform,
+        network_tool=network_tool,
+        profile=profile,
+        fencing=fencing,
+        flows=flows,
+        ignore_needs=ignore_needs,
     )
     site_options, notes = complete_options(given, before, planned)
     options = need_options(site_options, require_healthy=True)

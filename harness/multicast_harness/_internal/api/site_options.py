@@ -9,6 +9,7 @@ from multicast_harness._internal.api.scenarios import FilePath
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.plan.types.fencing import FencingKind
 from multicast_harness._internal.scenario.source import closest
+from multicast_harness._internal.site.network_tools import TOOL_CHOICES
 from multicast_harness._internal.site_options import NO_FENCING, SiteOptions, resolve_platform
 
 FENCING_POLICIES = (*(kind.value for kind in FencingKind), NO_FENCING)
@@ -17,6 +18,7 @@ FENCING_POLICIES = (*(kind.value for kind in FencingKind), NO_FENCING)
 def parse_site_options(
     *,
     platform: str | None = "",
+    network_tool: str | None = "",
     vlan: int | None = None,
     profile: Iterable[FilePath] | FilePath = (),
     fencing: str | None = None,
@@ -27,11 +29,15 @@ def parse_site_options(
     platform = platform and resolve_platform(platform, platform_names())
     if platform and platform not in platform_names():
         raise ArgumentError("platform", f"unknown platform {platform!r}{closest(platform, platform_names())}")
+    if network_tool and network_tool not in TOOL_CHOICES:
+        message = f"unknown network tool {network_tool!r}; use one of {', '.join(TOOL_CHOICES)}"
+        raise ArgumentError("network_tool", message)
     if fencing is not None and fencing not in FENCING_POLICIES:
         message = f"unknown fencing policy {fencing!r}; use one of {', '.join(FENCING_POLICIES)}"
         raise ArgumentError("fencing", message)
     return SiteOptions(
         platform=platform or "",
+        network_tool=network_tool or "",
         vlan=vlan,
         profile=tuple(as_strings(profile)),
         fencing=fencing,

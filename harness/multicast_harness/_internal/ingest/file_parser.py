@@ -128,6 +128,11 @@ class InputFile:
         return any(found.platform.profile for found in self.configurations)
 
     @property
+    def network_tool(self) -> str:
+        """The value of ``--network-tool`` with which the file was parsed."""
+        return self.configurations[0].device.tooling.specified if self.configurations else ""
+
+    @property
     def hosts(self) -> tuple[str, ...]:
         """The host names of the file's devices."""
         return tuple(found.device.host for found in self.configurations if found.device.host)
@@ -158,7 +163,8 @@ class FileParser:
     lists the captures that could be read only in part.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, network_tool: str = "") -> None:
+        self.network_tool = network_tool
         self.problems: list[Assumption] = []
         self._outputs: dict[Member, ParsedOutput] = {}
         self._files: dict[tuple[Member, object, str], InputFile] = {}
@@ -166,7 +172,7 @@ class FileParser:
 
     def copy(self) -> FileParser:
         """Return a parser that starts with the results of this one, and keeps further results to itself."""
-        parser = FileParser()
+        parser = FileParser(self.network_tool)
         parser.problems = list(self.problems)
         parser._outputs, parser._files = dict(self._outputs), dict(self._files)
         parser._configurations = dict(self._configurations)
@@ -225,7 +231,7 @@ class FileParser:
         is_detected = detected is not None and detected.name == platform and not detected.profile
         key = source, plain, "" if is_detected else platform
         if key not in self._configurations:
-            self._configurations[key] = read_all(text, source, platform)
+            self._configurations[key] = read_all(text, source, platform, self.network_tool)
         return self._configurations[key]
 
     def _parse_file(self, file: InputFile, text: str, platform: str) -> InputFile:
@@ -238,7 +244,7 @@ class FileParser:
         if isinstance(member, RunningState):
             parsed: tuple[Configuration, ...] = (member.configuration,)
         elif beside.lines:
-            parsed = _parse_remainder(beside, lines, member.name, platform)
+            parsed = _parse_remainder(beside, lines, member.name, platform, self.network_tool)
         else:
             parsed = self._read_all(text, member.name, platform)
         if not parsed or not (platform or any(map(_has_used_lines, parsed))):
@@ -342,14 +348,14 @@ def _has_used_lines(configuration: Configuration) -> bool:
 
 
 def _parse_remainder(
-    beside: Outputs, lines: Sequence[Line], name: str, platform: str
+    beside: Outputs, lines: Sequence[Line], name: str, platform: str, network_tool: str
 ) -> tuple[Configuration, ...]:
     """Parse the configuration that remains in a file after the command output is removed.
 
     The remaining text is not necessarily a configuration.
     """
     rest = "\n".join("" if line.number in beside.lines else line.text for line in lines)
-    if detect_platform(rest) is not None and (parsed := read_all(rest, name, platform)):
+    if detect_platform(rest) is not None and (parsed := read_all(rest, name, platform, network_tool)):
         return parsed
     ledger = LineCoverage(source=name, lines=numbered_lines(rest))
     for line in ledger.lines:

@@ -404,7 +404,10 @@ def site_of(inputs: Inputs, options: SiteOptions = NO_OPTIONS) -> Site:
         elif not (is_loose and member.name.endswith(_CHECKSUMS)):
             kept.append(member)
     used = replace(inputs, members=tuple(kept), guesses=tuple(guesses))
-    return Site(inputs=used, given=inputs.members, earlier_results=tuple(results), options=options)
+    parser = FileParser(options.network_tool)
+    return Site(
+        inputs=used, given=inputs.members, earlier_results=tuple(results), options=options, parser=parser
+    )
 
 
 def _may_show_state(member: Member) -> bool:

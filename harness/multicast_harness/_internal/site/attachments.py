@@ -6,7 +6,8 @@ import re
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.site.devices import STANDARD_MTU, Bridge, Device, Port
+from multicast_harness._internal.site.devices import Bridge, Device, Port
+from multicast_harness._internal.site.host_settings.mtus import MtuResolver
 from multicast_harness._internal.site.hosts import OVS_INTERNAL, HostInterface
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
 
@@ -47,6 +48,7 @@ class FrameTracer:
         self.interfaces = device.network.interfaces
         tagging = (found for found in self.interfaces.values() if found.kind == "vlan" and diverts)
         self._diverted = {(found.parent, found.vlan) for found in tagging if found.name not in down}
+        self._mtu_resolvers = [MtuResolver(device, tool) for tool in device.tooling.candidates or (None,)]
         self._masters: dict[str, list[str]] = {}
         for name in (*device.bridges, *device.lags):
             for member in self._network.members(self.interfaces[name]):
@@ -67,18 +69,9 @@ class FrameTracer:
             return frozenset(self._send(name, tags, ()))
         return frozenset(self._forward(self.device.bridges[name], "", tags, ()))
 
-    def mtu(self, name: str, above: tuple[str, ...] = ()) -> int:
-        """Return the MTU of an interface, which may be inherited from a bond or from the lower devices."""
-        interface = self.interfaces[name]
-        if interface.master in self.device.lags:
-            return self.interfaces[interface.master].mtu or STANDARD_MTU
-        if interface.mtu or interface.kind not in {"vlan", "bridge", OVS_INTERNAL} or name in above:
-            return interface.mtu or STANDARD_MTU
-        if interface.kind == OVS_INTERNAL:
-            # Open vSwitch gives an internal port the smallest MTU of the bridge's other ports.
-            interface = self.interfaces.get(interface.master, interface)
-        lower = (self.mtu(found.name, (*above, name)) for found in self._network.lower(interface))
-        return min(lower, default=STANDARD_MTU)
+    def mtu(self, name: str) -> int:
+        """Return the MTU of an interface. If the possible network tools disagree, return the largest."""
+        return max(resolver.mtu(name) for resolver in self._mtu_resolvers)
 
     def vlan_bounds(self) -> set[int]:
         """Return the VLAN IDs that the host may treat differently from the preceding ID."""

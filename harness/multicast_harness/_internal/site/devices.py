@@ -13,6 +13,7 @@ from enum import Enum, StrEnum, auto
 
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.hosts import HostInterface, HostNetwork, HostRoute
+from multicast_harness._internal.site.network_tools import Tooling
 from multicast_harness._internal.site.tree_settings import INHERITED, TreeSettings
 
 
@@ -449,6 +450,7 @@ class Device(Groups):
     """The classes in which ifupdown starts each interface of a host, such as "auto" and "hotplug"."""
     unmanaged: set[str] = field(default_factory=set, compare=False, repr=False)
     """The interfaces whose ifcfg files exclude NetworkManager."""
+    tooling: Tooling = field(default_factory=Tooling, compare=False, repr=False)
     stack_members: set[int] = field(default_factory=set)
     lines: _Lines = field(default_factory=dict, compare=False)
     """The configuration line numbers of the device-wide settings ``mtu``, ``mlag_domain`` and

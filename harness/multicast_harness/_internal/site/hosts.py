@@ -12,6 +12,8 @@ from dataclasses import dataclass, field
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network
 from typing import Generic, TypeVar
 
+from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS, BRIDGE_OPTIONS, PORT_OPTIONS
+
 BRIDGE_PORT = "bridge_slave"
 OVS_INTERNAL = "internal"
 """The kind of an Open vSwitch port through which the host itself is attached to the bridge."""
@@ -27,54 +29,18 @@ OPTIONS: Mapping[str, Mapping[str, str]] = {
         "vlan_default_pvid": "1",
         "stp_state": "0",
         "nf_call_iptables": "0",
+        **{row.keyword: row.default for row in BRIDGE_OPTIONS.values()},
         "mcast_snooping": "",
-        "mcast_vlan_snooping": "0",
-        "mcast_querier": "0",
-        "mcast_query_use_ifaddr": "0",
-        "mcast_router": "1",
-        "mcast_igmp_version": "2",
-        "mcast_mld_version": "1",
-        "mcast_hash_max": "4096",
-        "mcast_last_member_count": "2",
-        "mcast_startup_query_count": "2",
-        "mcast_last_member_interval": "100",
-        "mcast_membership_interval": "26000",
-        "mcast_querier_interval": "25500",
-        "mcast_query_interval": "12500",
-        "mcast_query_response_interval": "1000",
-        "mcast_startup_query_interval": "3100",
     },
     BRIDGE_PORT: {
         "state": "forwarding",
-        "mcast_router": "1",
-        "mcast_fast_leave": "off",
-        "mcast_flood": "on",
-        "mcast_to_unicast": "off",
+        **{row.keyword: row.default for row in PORT_OPTIONS.values()},
         "flood": "on",
         "bcast_flood": "on",
         "isolated": "off",
         "locked": "off",
     },
-    "bond": {
-        "mode": "",
-        "miimon": "0",
-        "updelay": "0",
-        "downdelay": "0",
-        "arp_interval": "0",
-        "arp_ip_target": "",
-        "arp_validate": "none",
-        "arp_all_targets": "any",
-        "arp_missed_max": "2",
-        "primary": "",
-        "primary_reselect": "always",
-        "fail_over_mac": "none",
-        "num_grat_arp": "1",
-        "ad_select": "stable",
-        "xmit_hash_policy": "layer2",
-        "lacp_rate": "slow",
-        "min_links": "0",
-        "resend_igmp": "1",
-    },
+    "bond": {"mode": "", **{key: row.default for key, row in BOND_OPTIONS.items()}},
     "vlan": {"protocol": "802.1Q"},
     "vxlan": {"id": "", "local": "", "remote": "", "group": ""},
 }

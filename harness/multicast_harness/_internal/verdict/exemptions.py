@@ -233,7 +233,13 @@ EXEMPTIONS = (
     Exemption(
         name="reproduced symptom",
         claims=(Claim.DIAGNOSIS,),
-        codes=(Code.SETTING_DROPPED, Code.ARP_MONITOR, Code.ROUTER_FORWARDING, Code.NOT_SIMULATED),
+        codes=(
+            Code.SETTING_DROPPED,
+            Code.ARP_MONITOR,
+            Code.NETWORK_TOOL,
+            Code.ROUTER_FORWARDING,
+            Code.NOT_SIMULATED,
+        ),
     ),
     # No vendor gives these lengths. The order of the steps is tested with the stated length, and a rehearsal
     # reports the longest interruption that the cluster survives.

@@ -189,7 +189,7 @@ NOT_DRAFTED = {
         **dict.fromkeys(("ports", "lags", "routed", "named"), "container"),
         **dict.fromkeys(("bridges", "vlan_ifs"), "RouterOS's parser copies it to the ports and features"),
         **dict.fromkeys(("tunnels", "cluster", "routes", "zones"), "set only by the parsers of hosts"),
-        **dict.fromkeys(("start_classes", "unmanaged"), "set only by the parsers of hosts"),
+        **dict.fromkeys(("start_classes", "tooling", "unmanaged"), "set only by the parsers of hosts"),
     },
 }
 

@@ -57,7 +57,7 @@ Exit codes:
 
 @click.command(name="audit", help=_HELP)
 @click.argument("files", type=InputPath(readable=False), metavar="FILE...", nargs=-1, required=True)
-@site_options("fencing", "platform", "vlan", "profile")
+@site_options("fencing", "platform", "network_tool", "vlan", "profile")
 @click.option(
     "--max-pause",
     "max_pause_s",

@@ -123,6 +123,7 @@ def command(  # noqa: PLR0913  one parameter for each option
     alternatives: int | None = None,
     profile: Sequence[str] = (),
     platform: str | None = None,
+    network_tool: str | None = None,
 ) -> ExitCode:
     """Compare the old and new configuration files, simulate the differences and print the result."""
     if new is None and not commands:
@@ -161,6 +162,7 @@ def command(  # noqa: PLR0913  one parameter for each option
                 lab=lab,
                 profile=profile,
                 platform=platform or "",
+                network_tool=network_tool or "",
                 alternatives=alternatives_limit(alternatives, strict=strict) if strict else alternatives or 0,
                 executor=campaign,
                 on_progress=on_progress,

@@ -89,7 +89,7 @@ lab refutes the fix. It is 5 if --write-fix is given but no fix can be written.
     nargs=-1,
     required=True,
 )
-@site_options("vlan", "profile", "fencing")
+@site_options("network_tool", "vlan", "profile", "fencing")
 @click.option("--as", "other", metavar="VARIANT", help="Use this variant's expectations.")
 @click.option(
     "--within",
@@ -131,12 +131,13 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     alternatives: int | None = None,
     profile: tuple[str, ...] = (),
     fix_folder: Path | None = None,
+    network_tool: str | None = None,
     fencing: str | None = None,
 ) -> ExitCode:
     """Search for fixes, verify the best fix in a lab, and print the result."""
     if backend is not None:
         check_backend(backend)
-    options = parse_site_options(vlan=vlan, profile=profile, fencing=fencing)
+    options = parse_site_options(network_tool=network_tool, vlan=vlan, profile=profile, fencing=fencing)
     chosen = variants((click.get_current_context().with_resource(scenario_argument(files, options)),), ())
     if fix_folder is not None:
         if len(chosen) != 1:

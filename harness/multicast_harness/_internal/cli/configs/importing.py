@@ -98,7 +98,7 @@ Examples:
 @click.command(name="import", help=_EXAMPLES)
 @click.argument("files", type=InputPath(readable=False), metavar="FILE...", nargs=-1, required=True)
 @common.output_option("--write-scenario", help="Write the output to this file.")
-@site_options("vlan", "platform", "profile", "fencing")
+@site_options("vlan", "platform", "network_tool", "profile", "fencing")
 @click.option(
     "--lines",
     "fate",
@@ -221,7 +221,7 @@ def _write(found: Site, output: Path | None, limit: int | None) -> None:
     else:
         text, notes, status = _recorded(text, valid.draft, found.devices), [], "written"
     if not is_stream(output):
-        text = with_origin(text, found.checksums, output.parent, found.options.platform)
+        text = with_origin(text, found.checksums, output.parent, found.options)
     write_output(output, mark + text.encode(_BYTE_ORDER_MARKS.get(mark, "utf-8")), option="-o")
     if assumptions := list(summarize(_assumptions_in(text), limit=limit)):
         notes += [f"assumptions (listed at the end of {output}):", *(f"  {line}" for line in assumptions)]

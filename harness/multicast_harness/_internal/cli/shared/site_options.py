@@ -10,6 +10,7 @@ import click
 from multicast_harness._internal.api.site_options import FENCING_POLICIES, platform_names
 from multicast_harness._internal.cli.shared.value_types import PlatformChoice
 from multicast_harness._internal.site.flows import SYNTAX
+from multicast_harness._internal.site.network_tools import TOOL_CHOICES
 from multicast_harness._internal.site_options import FLAGS
 
 _F = TypeVar("_F", bound=Callable[..., object])
@@ -22,6 +23,10 @@ _SETTINGS: dict[str, dict[str, Any]] = {
     "platform": {
         "type": PlatformChoice(platform_names),
         "help": "Platform of the configurations. Overrides automatic detection.",
+    },
+    "network_tool": {
+        "type": click.Choice(tuple(TOOL_CHOICES)),
+        "help": "The program that applies /etc/network/interfaces. Overrides automatic detection.",
     },
     "vlan": {"type": click.IntRange(1, 4094), "help": "The cluster's VLAN. Overrides automatic detection."},
     "profile": {

@@ -127,12 +127,14 @@ def _candidates(text: str) -> tuple[Platform, ...]:
     return tuple(found)
 
 
-def read(text: str, source: str = "", platform: str = "") -> Configuration | None:
+def read(text: str, source: str = "", platform: str = "", network_tool: str = "") -> Configuration | None:
     """Parse a configuration, detecting the platform unless it is given. Return None if detection fails."""
-    return _read_lines(numbered_lines(text), source, platform)
+    return _read_lines(numbered_lines(text), source, platform, network_tool)
 
 
-def read_all(text: str, source: str = "", platform: str = "") -> tuple[Configuration, ...]:
+def read_all(
+    text: str, source: str = "", platform: str = "", network_tool: str = ""
+) -> tuple[Configuration, ...]:
     """Parse every configuration in the input.
 
     A terminal log can contain the configurations of several switches.
@@ -141,7 +143,7 @@ def read_all(text: str, source: str = "", platform: str = "") -> tuple[Configura
     parts = list(_split(lines))
     if len(parts) > 1 and (switches := _read_parts(parts, source, platform)):
         return switches
-    whole = _read_lines(lines, source, platform)
+    whole = _read_lines(lines, source, platform, network_tool)
     return () if whole is None else (whole,)
 
 
@@ -165,14 +167,16 @@ def _read_parts(parts: Iterable[Sequence[Line]], source: str, platform: str) -> 
     return tuple(configuration for configuration in read_groups if configuration is not None)
 
 
-def _read_lines(lines: Sequence[Line], source: str, platform: str) -> Configuration | None:
+def _read_lines(
+    lines: Sequence[Line], source: str, platform: str, network_tool: str = ""
+) -> Configuration | None:
     if chosen := next((candidate for candidate in PLATFORMS if candidate.name == platform), None):
-        return _read_as(chosen, lines, source)
+        return _read_as(chosen, lines, source, network_tool)
     plain = "\n".join(line.text for line in lines)
     candidates = _candidates(plain)
     if not candidates or (candidates[0].profile and unsupported_switch(plain)):
         return None
-    readings = [_read_as(candidate, lines, source) for candidate in candidates]
+    readings = [_read_as(candidate, lines, source, network_tool) for candidate in candidates]
     if not candidates[0].profile:
         return readings[0]
     is_identified = CONCLUSIVE_WEIGHT in candidates[0].evidence(plain).values()
@@ -217,8 +221,9 @@ def _unparsed_igmp(found: Configuration) -> bool:
     )
 
 
-def _read_as(found: Platform, lines: Sequence[Line], source: str) -> Configuration:
+def _read_as(found: Platform, lines: Sequence[Line], source: str, network_tool: str = "") -> Configuration:
     device = Device(platform=found.name, header=found.header, packet=found.packet)
+    device.tooling.specified = network_tool
     ledger = LineCoverage(source=source, lines=lines)
     found.read(ledger, device)
     if found.profile:

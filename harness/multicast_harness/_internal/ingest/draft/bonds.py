@@ -6,7 +6,7 @@ the switch are reported, because a bond without a matching LAG loses frames.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink
@@ -16,6 +16,7 @@ from multicast_harness._internal.site.cabling import Candidate
 from multicast_harness._internal.site.descriptions import contains_name
 from multicast_harness._internal.site.devices import Port, Settings
 from multicast_harness._internal.site.host_settings.defaults import USUAL_MIIMON_MS, bond_mode, resolve_bond
+from multicast_harness._internal.site.host_settings.tool_doubts import ignored_options
 from multicast_harness._internal.site.port_selection import PortLink, pair_cards, physical_links
 
 _MODES = {
@@ -141,17 +142,17 @@ def _settings(way: Uplink | None, mode: str, members: Sequence[str]) -> Iterator
             yield "primary_reselect", found["primary_reselect"]
     if mode not in _HASHING_MODES and "resend_igmp" in found:
         yield "resend_igmp", found["resend_igmp"]
-    yield from _link_monitor(found, mode, is_specified="miimon" in way.bond.settings)
+    has_ignored_monitor = "arp_interval" in way.bond.settings and "arp_interval" not in found
+    yield from _link_monitor(found, mode, is_specified="miimon" in way.bond.settings or has_ignored_monitor)
 
 
 def _link_monitor(found: Settings, mode: str, *, is_specified: bool) -> Iterator[tuple[str, ScenarioValue]]:
     """Yield the settings of the ARP monitor or of the MII monitor.
 
-    If a host sets both, its tools decide which one runs. The ARP monitor is then left to an assumption. A
-    bond without a monitor is assumed to use the usual interval, unless its files specify ``miimon``.
+    A bond without a monitor is assumed to use the usual interval, unless its files specify a monitor.
     """
     is_optional = mode in {"active-backup", "balance-xor"}  # The other modes always use the MII monitor.
-    if is_optional and "arp_interval" in found and "arp_ip_target" in found and not found.get("miimon"):
+    if is_optional and "arp_interval" in found and "arp_ip_target" in found:
         yield "arp_interval", f"{found['arp_interval']}ms"
         yield "arp_ip_target", tuple(str(found["arp_ip_target"]).split(","))
         if "arp_validate" in found:
@@ -181,6 +182,13 @@ def _lag_mismatches(called: str, mode: str, cables: Sequence[PortLink[Candidate]
             yield f"{called} uses {mode} mode, but {where} is in {lag.name}, so half the frames may be lost"
         elif lag is not None and lag.bundling and _MODES.get(lag.bundling) != mode:
             yield f"{called} uses {mode} mode, but {lag.name} on {switch} uses {lag.bundling} mode"
+
+
+def ignored_option_remarks(uplinks: Mapping[str, Uplink | None]) -> Iterator[str]:
+    """Yield a remark for each bond option that the network tool of a node ignores."""
+    for node, uplink in uplinks.items():
+        if uplink is not None:
+            yield from (f"{node}: {option.reason}" for option in ignored_options(uplink.host.device))
 
 
 def is_bond_port(place: Candidate, way: Uplink | None) -> bool:

@@ -206,7 +206,7 @@ class PortAssigner:
         The second return value is false if the scenario has to model the two interfaces with separate links.
         """
         base, base_way = other.interfaces[name], other.network.uplinks[name]
-        mtu = mtus._node_mtu(way)
+        mtu = way.mtu_of(way.interface)
         interface = replace(base, firewall={}, mtu=None if mtu == STANDARD_MTU else mtu)
         has_ports = all(port for _, port in base.ends)
         shares_bridge = way.bridge is not None and way.bridge is base_way.bridge and way.bridge.kind != OVS

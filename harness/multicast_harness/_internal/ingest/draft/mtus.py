@@ -25,7 +25,7 @@ def with_mtus(
         way = ways[node.name]
         cables = spots[node.name] if node.bond else spots[node.name][:1]
         ports = [(place.switch, place.port or place.lag) for place in cables]
-        own = _node_mtu(way) if way is not None else None
+        own = way.mtu_of(way.interface) if way is not None else None
         yield replace(node, mtu=own if own != STANDARD_MTU else None, port_mtu=_smallest_mtu(devices, ports))
 
 
@@ -55,7 +55,7 @@ def remarks(nodes: Sequence[DraftNode], ways: Mapping[str, Uplink | None]) -> It
         way = ways[node.name]
         if way is None or way.port in {"", way.interface} or node.mtu is None:
             continue
-        below = way.mtu_of(way.port) or STANDARD_MTU
+        below = way.mtu_of(way.port)
         if node.mtu > below:
             yield (
                 f"{way.interface} on {node.name} has an MTU of {node.mtu}, but the underlying interface "
@@ -70,12 +70,3 @@ def _smallest_mtu(devices: Mapping[str, Device], ports: Sequence[tuple[str, Port
     sizes = {devices[name].max_packet_size(port) for name, port in ports if port is not None}
     usual = {devices[name].max_packet_size() for name, port in ports if port is not None}
     return min(sizes) if sizes != usual else None
-
-
-def _node_mtu(way: Uplink) -> int | None:
-    """Return the MTU of the interface that has the node's address.
-
-    If that interface has no MTU setting, use the first underlying interface that has an MTU.
-    """
-    names = (way.interface, way.bridge.name if way.bridge is not None else "", way.port)
-    return next(filter(None, map(way.mtu_of, names)), None)

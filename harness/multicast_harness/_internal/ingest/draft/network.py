@@ -27,6 +27,7 @@ from multicast_harness._internal.ingest.draft.attachment_points import (
     attachment_points,
     on_uplink,
 )
+from multicast_harness._internal.ingest.draft.bonds import ignored_option_remarks
 from multicast_harness._internal.ingest.draft.cables import SwitchCables, match_unknown_lags, mlag_peers
 from multicast_harness._internal.ingest.draft.cluster_networks import cluster_networks
 from multicast_harness._internal.ingest.draft.evidence import Evidence
@@ -350,6 +351,7 @@ class _Placement:
         yield from trunk_remarks(self._cabling, self._vlan)
         yield from unattributed_table_remarks(self._devices, self._evidence.neighbours)
         yield from self._node_remarks
+        yield from ignored_option_remarks(self._ways)
         yield from mtus.remarks(self._nodes, self._ways)
 
     def assumptions(self, site: DraftProgress, other_vlans: Collection[int]) -> Iterator[Assumption]:

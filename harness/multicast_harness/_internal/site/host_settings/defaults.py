@@ -12,23 +12,22 @@ from collections.abc import Mapping
 from multicast_harness._internal.site.attachments import OVS
 from multicast_harness._internal.site.devices import Bridge, Device, Port, Settings, Value
 from multicast_harness._internal.site.host_settings import options
+from multicast_harness._internal.site.host_settings.table import (
+    ARP_MODES,
+    BOND_MODES,
+    BOND_OPTIONS,
+)
 from multicast_harness._internal.site.hosts import BRIDGE_PORT, OPTIONS
+from multicast_harness._internal.site.network_tools import Tool
 from multicast_harness._internal.site.port_trees import FORWARD_DELAY_S, MAX_AGE_S
 
 KERNEL_DEFAULTS = {**OPTIONS, "bridge": {**OPTIONS["bridge"], "mcast_snooping": "1"}}
 """The default options of the kernel for each kind of interface, by their keywords in iproute2."""
 USUAL_MIIMON_MS = 100
-_ALWAYS_MONITORED = frozenset({"lacp", "balance-tlb", "balance-alb"})
-"""The modes that cannot use the ARP monitor. The kernel enables the MII monitor in these modes."""
-_NETWORK_MANAGER = frozenset({"networkmanager", "nmcli"})
-"""The formats that only NetworkManager uses. An ifcfg file may belong to the network scripts instead."""
-_NETWORKD = frozenset({"systemd-networkd", "netplan"})
 _OTHER_DEFAULTS: Mapping[str, Value] = {
     "multicast": True,
     "allmulticast": False,
     "max_groups": 0,
-    "peer_notif_delay": 0,
-    "lp_interval": 1,
     "fail_mode": "standalone",
     "flood_all": False,
     "flood_reports": False,
@@ -76,16 +75,32 @@ def resolve_bond(device: Device, bond: Port) -> Settings:
     interface = device.network.interfaces.get(bond.name)
     if interface is not None and interface.is_ovs_bond:
         return _without_defaults(bond.settings, is_ovs=True)
+    return effective_bond_options(bond, device.tooling.candidates)
 
+
+def effective_bond_options(bond: Port, tools: tuple[Tool, ...]) -> Settings:
+    """Return the settings of a Linux bond that any of some tools applies, and that have an effect."""
+    mode = bond_mode(bond)
     settings = _without_defaults(bond.settings)
-    is_network_manager = device.platform in _NETWORK_MANAGER
+    # A module parameter can select the mode of a bond whose files specify none.
+    is_mode_known = bond.bundling in BOND_MODES
+    for key, row in BOND_OPTIONS.items():
+        if row.is_ignored(tools, mode) or (is_mode_known and mode not in row.modes):
+            settings.pop(key, None)
+
     miimon = bond.settings.get("miimon")
-    if miimon == 0 and device.platform in _NETWORKD:
+    if miimon == 0 and Tool.NETWORKD in tools:
         miimon = None  # networkd does not pass this value to the kernel.
-    if bond.bundling in _ALWAYS_MONITORED:
+    if is_mode_known and mode not in ARP_MODES:
         settings["miimon"] = USUAL_MIIMON_MS if miimon is None else miimon
-    elif is_network_manager and miimon is None and "arp_interval" not in settings:
+    elif Tool.NETWORK_MANAGER in tools and miimon is None and "arp_interval" not in settings:
         settings["miimon"] = USUAL_MIIMON_MS
+    if settings.get("miimon"):
+        settings.pop("arp_interval", None)
+
+    for key, row in BOND_OPTIONS.items():
+        if row.requires and not settings.get(row.requires):
+            settings.pop(key, None)
     return settings
 
 

@@ -23,7 +23,7 @@ from multicast_harness._internal.site.host_settings.options import translate
 from multicast_harness._internal.site.hosts import OVS_INTERNAL, HostRoute
 
 _SET_BY_COMMANDS = frozenset(
-    {"mtu", "other_addresses", "autostart", "primary", "lacp_rate", *options.BRIDGE, *options.BOND}
+    {"mtu", "other_addresses", "autostart", *options.BRIDGE, *options.BOND}
 ).difference(options.ARP_MONITOR)
 """The settings that a runbook can change with ``ip``."""
 
@@ -122,18 +122,8 @@ def bond_options(device: Device, bond: Port) -> dict[str, str]:
     settings = resolve_bond(device, bond)
     values = translate(settings, options.BOND)
     values["mode"] = "802.3ad" if bond.bundling == "lacp" else bond_mode(bond)
-    if bond.bundling == "lacp" and "lacp_rate" in settings:
-        values["lacp_rate"] = str(settings["lacp_rate"])
-    if bond.bundling == "active-backup" and settings.get("primary") in bond.members:
-        values["primary"] = str(settings["primary"])
-
-    if not settings.get("miimon"):
-        for key in options.BOND_DELAYS:
-            values.pop(key, None)
-    # If a file enables both monitors, the MII monitor runs, as it does with NetworkManager.
-    if "miimon" in settings or "arp_interval" not in settings:
-        for key in options.ARP_MONITOR:
-            values.pop(key, None)
+    if settings.get("primary") not in bond.members:
+        values.pop("primary", None)
     return values
 
 

@@ -9,11 +9,10 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 
 from multicast_harness._internal.site.devices import Value
+from multicast_harness._internal.site.host_settings.table import BRIDGE_OPTIONS, PORT_OPTIONS, ValueType
 
 Translation = Mapping[str, tuple[str, Callable[[Value], str]]]
 """The keyword of each setting, and the function that formats its value."""
-
-_ROUTER_TYPES = ("disabled", "auto", "permanent", "temporary")
 
 
 def _number(value: Value) -> str:
@@ -29,7 +28,7 @@ def _on_or_off(value: Value) -> str:
 
 
 def _router_type(value: Value) -> str:
-    return str(_ROUTER_TYPES.index(str(value)))
+    return str(BRIDGE_OPTIONS["router"].choices.index(str(value)))
 
 
 def _column_value(value: Value) -> str:
@@ -44,37 +43,18 @@ def _other_config(*keys: str) -> Translation:
     return {key: (f"other_config:{key}", _column_value) for key in keys}
 
 
-_PER_VLAN: Translation = {
-    "snooping": ("mcast_snooping", _number),
-    "querier": ("mcast_querier", _number),
-    "igmp_version": ("mcast_igmp_version", _number),
-    "mld_version": ("mcast_mld_version", _number),
-    "last_member_count": ("mcast_last_member_count", _number),
-    "startup_count": ("mcast_startup_query_count", _number),
-    "query_interval": ("mcast_query_interval", _centiseconds),
-    "max_response": ("mcast_query_response_interval", _centiseconds),
-    "last_member_interval": ("mcast_last_member_interval", _centiseconds),
-    "membership_interval": ("mcast_membership_interval", _centiseconds),
-    "other_querier_interval": ("mcast_querier_interval", _centiseconds),
-    "startup_interval": ("mcast_startup_query_interval", _centiseconds),
-}
-BRIDGE_VLAN: Translation = {
-    **_PER_VLAN,
-    "version": _PER_VLAN["igmp_version"],
-    "interval": _PER_VLAN["query_interval"],
-}
+_FORMATS = {ValueType.SECONDS: _centiseconds, ValueType.CHOICE: _router_type}
 BRIDGE: Translation = {
-    **_PER_VLAN,
-    "query_use_ifaddr": ("mcast_query_use_ifaddr", _number),
-    "vlan_snooping": ("mcast_vlan_snooping", _number),
-    "router": ("mcast_router", _router_type),
-    "hash_max": ("mcast_hash_max", _number),
+    key: (row.keyword, _FORMATS.get(row.type, _number)) for key, row in BRIDGE_OPTIONS.items()
+}
+_NOT_PER_VLAN = ("query_use_ifaddr", "vlan_snooping", "router", "hash_max")
+BRIDGE_VLAN: Translation = {
+    **{key: entry for key, entry in BRIDGE.items() if key not in _NOT_PER_VLAN},
+    "version": BRIDGE["igmp_version"],
+    "interval": BRIDGE["query_interval"],
 }
 BRIDGE_PORT: Translation = {
-    "router": ("mcast_router", _router_type),
-    "fast_leave": ("mcast_fast_leave", _on_or_off),
-    "flood_unknown": ("mcast_flood", _on_or_off),
-    "multicast_to_unicast": ("mcast_to_unicast", _on_or_off),
+    key: (row.keyword, _FORMATS.get(row.type, _on_or_off)) for key, row in PORT_OPTIONS.items()
 }
 BOND_DELAYS = ("updelay", "downdelay")
 """The kernel accepts these options only if miimon is set."""
@@ -82,7 +62,16 @@ ARP_MONITOR = ("arp_interval", "arp_ip_target", "arp_validate")
 """The kernel accepts these options only if miimon is not set."""
 BOND: Translation = {
     key: (key, str)
-    for key in ("miimon", *BOND_DELAYS, *ARP_MONITOR, "xmit_hash_policy", "min_links", "resend_igmp")
+    for key in (
+        "miimon",
+        *BOND_DELAYS,
+        *ARP_MONITOR,
+        "xmit_hash_policy",
+        "min_links",
+        "resend_igmp",
+        "lacp_rate",
+        "primary",
+    )
 }
 FLAGS: Translation = {key: (key, _on_or_off) for key in ("multicast", "allmulticast")}
 

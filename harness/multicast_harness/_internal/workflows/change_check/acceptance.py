@@ -19,6 +19,7 @@ _LOCATION = re.compile(r"(?P<file>.+?)(?::(?P<first>\d{1,9})(?:-(?P<last>\d{1,9}
 _MAX_OPTIONS = 20
 """The maximum number of ``--accept`` options that a next step prints without ``--all``."""
 _REMEDIES = {
+    AssumptionCode.NETWORK_TOOL: "add --network-tool with the tool that `dpkg -l ifupdown ifupdown2` shows",
     AssumptionCode.START_MISMATCH: "add the current switch configurations and archives to OLD",
     AssumptionCode.CLUSTER_MISMATCH: "give all nodes the same cluster configuration and key",
     AssumptionCode.NODE_PLACEMENT: "describe the nodes' ports, or add a neighbour table or a cabling file",

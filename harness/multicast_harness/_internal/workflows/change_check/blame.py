@@ -111,7 +111,7 @@ class _FilePair:
             member: Member = self.new.member.mixed_with(self.old.member, lines)
         else:
             member = self.new.member.with_text("\n".join(lines) + "\n")
-        return read_file(self.new.name, member, FileParser(), self.old)
+        return read_file(self.new.name, member, FileParser(self.new.network_tool), self.old)
 
     def _reverted_lines(
         self, old_lines: Sequence[str], new_lines: Sequence[str], edits: Collection[_Edit]

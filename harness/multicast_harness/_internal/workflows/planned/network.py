@@ -226,7 +226,9 @@ class _NetworkEditor:
 
     def _parse(self, texts: Mapping[Member, str]) -> Configuration | None:
         members = [each.with_text(texts.get(each) or self._files.text(each)) for each in self._members]
-        return read(join_network_files("", members).text())
+        return read(
+            join_network_files("", members).text(), network_tool=self._files.site.options.network_tool
+        )
 
 
 def _is_shared(key: Key, expected: Settings) -> bool:

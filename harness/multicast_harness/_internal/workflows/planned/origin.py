@@ -18,22 +18,28 @@ from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.tools import CorosyncUse
 from multicast_harness._internal.scenario.source.decoding import decode
 from multicast_harness._internal.site.changes import SiteChange, SwitchCommands
+from multicast_harness._internal.site.network_tools import TOOL_CHOICES
 from multicast_harness._internal.site_options import NO_FENCING, SiteOptions
 from multicast_harness._internal.terminal import replace_unprintable
 
 _NAME = r'"(?:[^"\\\x00-\x1f]|\\["\\]|\\u[0-9a-f]{4})*"'
 _LINE = re.compile(rf"^# input (?P<checksum>[0-9a-f]{{8}}): (?P<name>{_NAME})\r?\n", re.MULTILINE)
 _PLATFORM = re.compile(r"^# input platform: (?P<name>[\w-]+)\r?\n", re.MULTILINE)
+_TOOL = re.compile(
+    rf"^# input network tool: (?P<name>{'|'.join(map(re.escape, TOOL_CHOICES))})\r?\n", re.MULTILINE
+)
 _NO_ORIGIN = "the scenario names no original configuration files, as it would after mcast import -o"
 
 
-def with_origin(text: str, checksums: Mapping[str, str], folder: Path | None, platform: str) -> str:
+def with_origin(text: str, checksums: Mapping[str, str], folder: Path | None, options: SiteOptions) -> str:
     """Record the inputs of an import in a scenario, relative to the scenario's folder if that is known."""
     text = without_origin(text)
     ending = "\r\n" if text.endswith("\r\n") else "\n"
     lines = [text.removesuffix(ending)]
-    if platform:
-        lines.append(f"# input platform: {platform}")
+    if options.platform:
+        lines.append(f"# input platform: {options.platform}")
+    if options.network_tool:
+        lines.append(f"# input network tool: {options.network_tool}")
     for argument, checksum in checksums.items():
         path = Path(argument).absolute()
         name = path if folder is None else Path(os.path.relpath(path, folder.resolve()))
@@ -43,7 +49,7 @@ def with_origin(text: str, checksums: Mapping[str, str], folder: Path | None, pl
 
 def without_origin(text: str) -> str:
     """Remove the record of the inputs from the text of a scenario."""
-    return _PLATFORM.sub("", _LINE.sub("", text))
+    return _PLATFORM.sub("", _TOOL.sub("", _LINE.sub("", text)))
 
 
 def apply_to_origin(
@@ -60,8 +66,12 @@ def apply_to_origin(
     # A scenario that was not imported needs no parsers.
     from multicast_harness._internal.workflows.planned.apply import apply_change, load_unchanged  # noqa: PLC0415
 
-    platform = _PLATFORM.search(text)
-    options = SiteOptions(platform=platform["name"] if platform else "", profile=measured_profiles(variant))
+    platform, tool = _PLATFORM.search(text), _TOOL.search(text)
+    options = SiteOptions(
+        platform=platform["name"] if platform else "",
+        network_tool=tool["name"] if tool else "",
+        profile=measured_profiles(variant),
+    )
     try:
         site = load_unchanged(recorded, options)
     except HarnessError as error:

@@ -188,9 +188,7 @@ def _applied_interface_keys(host: Host, name: str) -> set[str]:
         if host.tracer.interfaces[name].is_ovs_bond:
             keys.update(options.OVS_BOND)
         else:
-            keys.update(options.BOND, ("lacp_rate", "primary"))
-            if "miimon" in resolve_settings(host.device, name):
-                keys.difference_update(options.ARP_MONITOR)  # A replica runs only one of the monitors.
+            keys.update(options.BOND)
     return keys
 
 

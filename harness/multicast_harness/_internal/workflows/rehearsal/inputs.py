@@ -158,7 +158,7 @@ def read_inputs(
         return RehearsalInputs(old=before, new=after, steps=steps, folders={}, tickets=tickets, edits=edits)
 
     inputs, hosts_from_files = _parse_with_regained_carriers(parse)
-    return replace(inputs, folders=_read_folders(old, steps, hosts_from_files, options.platform))
+    return replace(inputs, folders=_read_folders(old, steps, hosts_from_files, options))
 
 
 def _parse_with_regained_carriers(
@@ -187,14 +187,14 @@ def _parse_with_regained_carriers(
 
 
 def _read_folders(
-    old: Path, steps: Sequence[StepLine], hosts_from_files: Collection[str], platform: str
+    old: Path, steps: Sequence[StepLine], hosts_from_files: Collection[str], options: SiteOptions
 ) -> dict[str, IntermediateState]:
     """Read each folder that the steps name. Raises HarnessError."""
     folders = {}
     for step in steps:
         for name, path in step.sources.items():
             if name not in folders:
-                folders[name] = IntermediateState.read(old, path, hosts_from_files, platform)
+                folders[name] = IntermediateState.read(old, path, hosts_from_files, options)
     return folders
 
 

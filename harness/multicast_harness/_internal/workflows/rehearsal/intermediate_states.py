@@ -9,7 +9,7 @@ from pathlib import Path
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.site_options import SiteOptions
+from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
 from multicast_harness._internal.workflows.change_check.check_result import CheckResult
 from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import read_snapshots
@@ -39,10 +39,11 @@ class IntermediateState:
 
     @classmethod
     def read(
-        cls, old: Path, folder: Path, from_files: Collection[str] = (), platform: str = ""
+        cls, old: Path, folder: Path, from_files: Collection[str] = (), options: SiteOptions = NO_OPTIONS
     ) -> IntermediateState:
         """Load a folder. Raises HarnessError if a file is invalid, or if the folder has no usable file."""
-        options = SiteOptions(platform=platform)  # The other options concern the needs, not the lines.
+        # The other options concern the needs, not the lines.
+        options = SiteOptions(platform=options.platform, network_tool=options.network_tool)
         old_site, site = read_snapshots(old, folder, is_partial=True, from_files=from_files, options=options)
         for file in site.files:
             if file.error is not None:

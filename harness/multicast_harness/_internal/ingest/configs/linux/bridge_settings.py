@@ -7,9 +7,15 @@ hundredths of a second.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 
 from multicast_harness._internal.site.devices import Settings, Value
+from multicast_harness._internal.site.host_settings.table import (
+    BRIDGE_OPTIONS,
+    PORT_OPTIONS,
+    Option,
+    ValueType,
+)
 
 _YES = frozenset({"1", "yes", "on", "true", "enabled", "enable"})
 _NO = frozenset({"0", "no", "off", "false", "disabled", "disable"})
@@ -44,32 +50,22 @@ def _router(text: str) -> Value | None:
     return _ROUTER.get(text.lower())
 
 
-_BRIDGE: dict[str, tuple[str, Callable[[str], Value | None]]] = {
-    "snooping": ("snooping", parse_boolean),
-    "querier": ("querier", parse_boolean),
-    "query_use_ifaddr": ("query_use_ifaddr", parse_boolean),
-    "vlan_snooping": ("vlan_snooping", parse_boolean),
-    "router": ("router", _router),
-    "igmp_version": ("igmp_version", parse_unsigned),
-    "mld_version": ("mld_version", parse_unsigned),
-    "hash_max": ("hash_max", parse_unsigned),
-    "last_member_count": ("last_member_count", parse_unsigned),
-    "startup_query_count": ("startup_count", parse_unsigned),
-    "query_interval": ("query_interval", parse_centiseconds),
-    "query_response_interval": ("max_response", parse_centiseconds),
-    "last_member_interval": ("last_member_interval", parse_centiseconds),
-    "membership_interval": ("membership_interval", parse_centiseconds),
-    "querier_interval": ("other_querier_interval", parse_centiseconds),
-    "startup_query_interval": ("startup_interval", parse_centiseconds),
+_Parser = Callable[[str], Value | None]
+_PARSERS: dict[ValueType, _Parser] = {
+    ValueType.FLAG: parse_boolean,
+    ValueType.NUMBER: parse_unsigned,
+    ValueType.SECONDS: parse_centiseconds,
+    ValueType.CHOICE: _router,
 }
-_PORT: dict[str, tuple[str, Callable[[str], Value | None]]] = {
-    "router": ("router", _router),
-    "fast_leave": ("fast_leave", parse_boolean),
-    "fastleave": ("fast_leave", parse_boolean),
-    "flood": ("flood_unknown", parse_boolean),
-    "to_unicast": ("multicast_to_unicast", parse_boolean),
-    "max_groups": ("max_groups", parse_unsigned),
-}
+
+
+def _by_kernel_name(table: Mapping[str, Option]) -> dict[str, tuple[str, _Parser]]:
+    return {row.keyword.removeprefix("mcast_"): (key, _PARSERS[row.type]) for key, row in table.items()}
+
+
+_BRIDGE = _by_kernel_name(BRIDGE_OPTIONS)
+_PORT = _by_kernel_name(PORT_OPTIONS)
+_PORT |= {"fastleave": _PORT["fast_leave"], "max_groups": ("max_groups", parse_unsigned)}
 _IDLE = frozenset({"hash_elasticity", "stats_enabled", "stats"})
 
 
@@ -84,7 +80,7 @@ def parse_port_setting(settings: Settings, name: str, value: str) -> bool:
 
 
 def _take(
-    known: dict[str, tuple[str, Callable[[str], Value | None]]],
+    known: dict[str, tuple[str, _Parser]],
     settings: Settings,
     name: str,
     value: str,

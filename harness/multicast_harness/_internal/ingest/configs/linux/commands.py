@@ -182,7 +182,7 @@ def _sysfs_write(host: Host, rest: Sequence[str]) -> bool:
         case [name, "brport", key] if key.startswith("multicast_"):
             return parse_port_setting(host.link(name).port, key, values[0])
         case [name, "mtu"] if (size := parse_unsigned(values[0])) is not None:
-            host.link(name).mtu = size
+            host.link(name).mtu, host.link(name).has_hook_mtu = size, True
         case _:
             return False
     return True
@@ -290,7 +290,7 @@ def _pair(host: Host, link: Link, of: str, key: str, value: str) -> LineStatus:
     if key in {"multicast", "allmulticast"} and (on := parse_boolean(value)) is not None:
         link.multicast[key] = on
     elif key == "mtu" and (size := parse_unsigned(value)) is not None:
-        link.mtu = size
+        link.mtu, link.has_hook_mtu = size, True
     elif key == "master" and value:
         host.join(value, link.name, Kind.BRIDGE)
     elif key == "address" and value:

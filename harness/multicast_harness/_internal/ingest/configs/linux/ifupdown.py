@@ -25,6 +25,7 @@ from multicast_harness._internal.ingest.configs.linux.static_routes import (
 from multicast_harness._internal.ingest.configs.linux.templates import expand_templates
 from multicast_harness._internal.ingest.configs.syntax.continuation_lines import join_continuations
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.site.network_tools import ANY_IFUPDOWN, IFUPDOWN2, TOOL_CHOICES, Tool
 
 _BEGINS = re.compile(
     r"^(?:iface|auto|allow-[\w-]+|mapping|rename|template|vlan|source|source-directory|no-auto-down|no-scripts)$"
@@ -40,6 +41,13 @@ _STOCK_INCLUDE = re.compile(r"(?:/etc/network/)?interfaces\.d(?:/\*?)?")
 """Matches the folder that the default file of Debian or Proxmox VE includes, whether or not it has files."""
 _ALIAS_NOT_STARTED = "ifupdown does not bring up an alias without its own auto line"
 _IFUPDOWN2_ONLY = "this option is supported by ifupdown2 but not by ifupdown"
+_NEEDS_IFUPDOWN2 = re.compile(
+    r"bridge-(?:vids|pvid|access|trunk|port-p?vids)|vlan-id|bond-ports|(?:vxlan|vrf|veth)\b.*"
+)
+"""Matches the options without which a file cannot work, and that the original ifupdown lacks."""
+_IDENTIFIES_IFUPDOWN2 = re.compile(rf"\s*(?:iface \S+\s*$|%\s*for |(?:{_NEEDS_IFUPDOWN2.pattern})\s)")
+_OLD_PROXMOX = re.compile(r"\s*(?:bridge_ports|allow-vmbr\d+)\s")
+"""Matches the notation of the releases of Proxmox VE that had the original ifupdown."""
 _INLINE_COMMENT = "ifupdown does not support inline comments and treats the text after # as part of the value"
 
 
@@ -77,6 +85,7 @@ def read(host: Host, lines: Sequence[Line]) -> None:
             _option(host, stanza, line, key, value)
             gateways += [(line, value, stanza)] if key == "gateway" else []
     _add_gateways(host, gateways)
+    _describe_tools(host, lines)
     for line, command, name in later:
         with host.parsing(line) as decision:
             decision.add(take_command(host, command, name))
@@ -85,6 +94,23 @@ def read(host: Host, lines: Sequence[Line]) -> None:
     _name_vlans(host)
     _mark_not_started(host, declared, classes)
     host.device.start_classes = classes
+
+
+def _describe_tools(host: Host, lines: Sequence[Line]) -> None:
+    """Store the possible tools, and the MTUs that the scripts of bridge-utils and vlan hand down."""
+    tooling = host.device.tooling
+    is_proxmox = any(name.startswith("vmbr") for name in host.links)
+    is_current_proxmox = is_proxmox and not any(_OLD_PROXMOX.match(line.text) for line in lines)
+    if tooling.specified:
+        tooling.candidates = TOOL_CHOICES[tooling.specified]
+    elif is_current_proxmox or any(_IDENTIFIES_IFUPDOWN2.match(line.text) for line in lines):
+        tooling.candidates = IFUPDOWN2
+    else:
+        tooling.candidates = ANY_IFUPDOWN
+    for link in host.links.values():
+        is_linux_bridge = link.kind is Kind.BRIDGE and not link.software
+        if link.mtu and (is_linux_bridge or link.over):
+            tooling.handed_down_mtus[link.name] = link.mtu
 
 
 def _add_gateways(host: Host, gateways: Sequence[tuple[Line, str, Stanza]]) -> None:
@@ -101,6 +127,14 @@ def _add_gateways(host: Host, gateways: Sequence[tuple[Line, str, Stanza]]) -> N
 def _option(host: Host, stanza: Stanza, line: Line, key: str, value: str) -> None:
     value, remark, _ = value.partition(" #")
     with host.parsing(line, stanza.link.name) as decision:
+        if is_multicast_option(key) or _NEEDS_IFUPDOWN2.fullmatch(key):
+            if host.device.tooling.specified != Tool.IFUPDOWN:
+                host.device.tooling.ifupdown2_options.append((stanza.link.name, key))
+            elif is_multicast_option(key):
+                decision.matters_on_change(_IFUPDOWN2_ONLY)
+                return
+            else:
+                decision.add(LineStatus.NOT_UNDERSTOOD, _IFUPDOWN2_ONLY)
         fate = parse_option(host, stanza, key, value.strip())
         note = _INLINE_COMMENT if remark else _IFUPDOWN2_ONLY if is_multicast_option(key) else ""
         decision.add(fate, "" if fate is LineStatus.NOT_UNDERSTOOD else note)

@@ -29,6 +29,7 @@ from multicast_harness._internal.ingest.configs.linux.shared_rules import (
     mac_address,
 )
 from multicast_harness._internal.site.devices import Tunnel
+from multicast_harness._internal.site.host_settings.table import BRIDGE_OPTIONS, PORT_OPTIONS
 
 _HARMLESS = re.compile(
     r"dns-[\w-]+|gateway|metric|network|broadcast|hostname|client|vendor|leasetime|leasehours|accept-ra|autoconf"
@@ -47,21 +48,7 @@ _DEFAULT_VALUE = re.compile(
 )
 _OVS_TYPES = {"OVSBridge": Kind.BRIDGE, "OVSBond": Kind.BOND, "OVSPort": None, "OVSIntPort": None}
 _BRIDGE = {
-    "mcsnoop": "snooping",
-    "mcquerier": "querier",
-    "mcqifaddr": "query_use_ifaddr",
-    "mcrouter": "router",
-    "mclmc": "last_member_count",
-    "mcsqc": "startup_query_count",
-    "mclmi": "last_member_interval",
-    "mcmi": "membership_interval",
-    "mcqpi": "querier_interval",
-    "mcqi": "query_interval",
-    "mcqri": "query_response_interval",
-    "mcsqi": "startup_query_interval",
-    "igmp-version": "igmp_version",
-    "mld-version": "mld_version",
-    "hashmax": "hash_max",
+    **{row.ifupdown: row.keyword for row in BRIDGE_OPTIONS.values() if row.ifupdown},
     "hashel": "hash_elasticity",
     "mcstats": "stats",
 }
@@ -69,7 +56,7 @@ _BRIDGE = {
 
 The option names are listed without the ``bridge-`` prefix. Options that specify times use seconds.
 """
-_PORT = {"portmcrouter": "router", "portmcfl": "fast_leave", "multicast-flood": "flood"}
+_PORT = {row.ifupdown: row.keyword for row in PORT_OPTIONS.values() if row.ifupdown}
 _VXLAN = {
     "vxlan-local-tunnelip": "local",
     "vxlan-remoteip": "remote",

@@ -32,6 +32,8 @@ from multicast_harness._internal.ingest.configs.linux.static_routes import (
 )
 from multicast_harness._internal.ingest.configs.syntax.ini import Entry, Section, sections
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.site.host_settings.table import BRIDGE_OPTIONS
+from multicast_harness._internal.site.network_tools import Tool
 
 KINDS = {
     "bridge": Kind.BRIDGE,
@@ -49,6 +51,7 @@ _ROUTE = re.compile(r"routes?\d*")
 _ROUTE_OPTION = re.compile(r"\b(ip|nh|mt|table|type) ?= ?([^\s,]+)")
 _NO_NAME = "cannot determine which interface this setting applies to"
 _VXLAN = {"id": "vni", "local": "local", "remote": "remote", "parent": "over"}
+_IGNORED = {row.keyword for row in BRIDGE_OPTIONS.values() if Tool.NETWORK_MANAGER in row.ignored_by}
 _HARMLESS = re.compile(
     r"(?:connection\.(?:timestamp|stable-id|read-only|metered|lldp|mdns|llmnr|dns-over-tls|mud-url|mptcp-flags"
     r"|auth-retries|autoconnect-(?:priority|retries|slaves|ports)|down-on-poweroff|wait-[\w-]+)"
@@ -76,6 +79,7 @@ def read(host: Host, lines: Sequence[Line]) -> None:
 
 def read_files(host: Host, found: Iterable[Sequence[Section]]) -> None:
     """Parse keyfiles that are already split into sections."""
+    host.device.tooling.candidates = (Tool.NETWORK_MANAGER,)
     files = tuple(found)
     names = dict(_names(files))
     entries = (entry for file in files for section in file for entry in section.entries)
@@ -238,6 +242,8 @@ def _bridge(host: Host, link: Link, key: str, value: str) -> LineStatus:
     """Parse a bridge setting. NetworkManager uses the kernel's names and passes values on unchanged."""
     if key == "vlans":
         return used_if(parse_vlan_list(link, value))
+    if key.replace("multicast", "mcast").replace("-", "_") in _IGNORED:
+        return host.decision.matters_on_change("NetworkManager ignores this option")
     return bridge_setting(host, link, key, value)
 
 

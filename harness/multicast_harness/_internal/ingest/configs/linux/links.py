@@ -77,6 +77,7 @@ class Link:
     tells_addresses: bool = False
     """Whether the interface's address list (``addresses``) is known to be complete, even if it is empty."""
     mtu: int | None = None
+    has_hook_mtu: bool = False
     vrf: str = ""
     peer: str = ""
     """The other end of a veth pair."""
@@ -251,6 +252,7 @@ def finish(host: Host) -> None:
             device.named.add(link.vlan)
     _without_bridge(host)
     device.network = _network(host.links)
+    device.tooling.hook_mtus = {link.name for link in host.links.values() if link.has_hook_mtu}
     device.routes = list(dict.fromkeys(_main_routes(host)))
     _common(device.snooping, [bridge.snooping for bridge in device.bridges.values()])
     _common(device.querier, [bridge.querier for bridge in device.bridges.values()])

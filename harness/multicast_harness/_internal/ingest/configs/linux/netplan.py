@@ -19,9 +19,9 @@ from multicast_harness._internal.ingest.configs.linux.bridge_settings import par
 from multicast_harness._internal.ingest.configs.linux.decisions import Decision, harmless_if, used_if
 from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link
 from multicast_harness._internal.ingest.configs.linux.shared_rules import (
-    bond_option,
     bridge_option,
     mac_address,
+    named_bond_option,
     route,
 )
 from multicast_harness._internal.ingest.configs.linux.static_routes import (
@@ -32,6 +32,8 @@ from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.scenario.source import node as tree
 from multicast_harness._internal.scenario.source.reader import parse
 from multicast_harness._internal.site.devices import Tunnel
+from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
+from multicast_harness._internal.site.network_tools import Tool
 
 _KINDS = {
     "bridges": Kind.BRIDGE,
@@ -48,18 +50,11 @@ _KINDS = {
 _BEGINS = re.compile(r"^(?:---|network:)(?:\s|$)")
 _PUNCTUATION = re.compile(r"(?:---|\.\.\.|[][{},\s-]*)\s*(?:#.*)?")
 _BOND = {
-    "mii-monitor-interval": "miimon",
-    "transmit-hash-policy": "xmit_hash_policy",
-    "up-delay": "updelay",
-    "down-delay": "downdelay",
-    "arp-ip-targets": "arp_ip_target",
-    "primary-reselect-policy": "primary_reselect",
-    "fail-over-mac-policy": "fail_over_mac",
-    "gratuitous-arp": "num_grat_arp",
+    "mode": "mode",
+    **{row.netplan: key for key, row in BOND_OPTIONS.items() if row.netplan},
     "gratuitious-arp": "num_grat_arp",  # netplan also accepts its original misspelling
-    "learn-packet-interval": "lp_interval",
 }
-"""The bond parameters whose names differ from the kernel's."""
+_RENDERERS = {"networkd": Tool.NETWORKD, "NetworkManager": Tool.NETWORK_MANAGER}
 _HARMLESS = frozenset(
     """
     nameservers optional optional-addresses critical ignore-carrier wakeonlan emit-lldp
@@ -81,6 +76,7 @@ _VXLAN = {"local": "local", "remote": "remote", "link": "over"}
 
 def read(host: Host, lines: Sequence[Line]) -> None:
     """Parse all netplan files in the input."""
+    host.device.tooling.candidates = (Tool.NETWORKD,)
     references = []
     for file in _files(lines):
         reader = _Reader(host, file)
@@ -90,6 +86,17 @@ def read(host: Host, lines: Sequence[Line]) -> None:
         if name not in host.links or not host.links[name].is_declared:
             note = f"netplan rejects the configuration unless another file defines {name}"
             host.decide(line, LineStatus.NOT_UNDERSTOOD, note=note)
+    _apply_renderer(host)
+
+
+def _apply_renderer(host: Host) -> None:
+    """Apply the defaults of the renderer, which any of the files may select."""
+    tooling = host.device.tooling
+    for link in host.links.values():
+        if link.kind is Kind.BRIDGE and not link.software and Tool.NETWORK_MANAGER in tooling.candidates:
+            link.bridge.setdefault("stp", True)
+        if link.kind is Kind.VLAN and link.mtu:
+            tooling.handed_down_mtus[link.name] = link.mtu
 
 
 def _files(lines: Sequence[Line]) -> Iterator[list[Line]]:
@@ -183,6 +190,10 @@ class _Reader:
     # --- interfaces -----------------------------------------------------------------------------------------
 
     def _interface(self, name: tree.Scalar, node: tree.Node, kind: Kind | None) -> None:
+        if name.text == "renderer":
+            with self._parsing(name, node) as decision:
+                decision.add(_renderer(self._host, _text(node)))
+            return
         link = self._host.link(name.text, kind)
         link.is_declared = link.tells_members = link.tells_addresses = True
         lacks_mode = kind is Kind.VXLAN and isinstance(node, tree.Mapping) and node.get("mode") is None
@@ -259,7 +270,7 @@ class _Reader:
         if key == "arp-ip-targets" and isinstance(node, tree.Sequence):
             text = " ".join(map(_text, node.items))
         if link.kind is Kind.BOND:
-            return bond_option(link, _BOND.get(key, key), text)
+            return named_bond_option(link, _BOND, key, text)
         return bridge_option(self._host, link, key, text)
 
 
@@ -289,13 +300,19 @@ def _add_route(host: Host, link: Link, values: dict[str, str]) -> None:
     add_route(host, to, via, link.name, metric=metric, table=table, kind=kind, is_onlink=is_onlink)
 
 
-def _renderer(host: Host) -> LineStatus:
+def _renderer(host: Host, name: str) -> LineStatus:
+    """Return the status of a ``renderer`` line. The model applies the global renderer to all interfaces."""
+    host.decision.doubt_if(
+        lambda: _RENDERERS.get(name) not in host.device.tooling.candidates,
+        "this renderer differs from that of the whole host, whose default settings are assumed",
+    )
     return host.decision.matters_on_change("netplan renderers have different default settings")
 
 
 def _global_setting(host: Host, key: str, node: tree.Node) -> LineStatus:
     if key == "renderer":
-        return _renderer(host)
+        host.device.tooling.candidates = (_RENDERERS.get(_text(node), Tool.NETWORKD),)
+        return _renderer(host, _text(node))
     if (key, _text(node)) == ("version", "2"):
         return LineStatus.WITHOUT_INFLUENCE
     return harmless_if(key in _KINDS and isinstance(node, tree.Scalar) and node.value is None)
@@ -306,7 +323,7 @@ def _other_setting(host: Host, link: Link, key: str, texts: Sequence[str]) -> Li
     if key in {"macaddress", "set-name"}:
         return mac_address(host)
     if key == "renderer":
-        return _renderer(host)
+        return _renderer(host, text)
     if key in {"gateway4", "gateway6"}:
         add_route(host, DEFAULT, text, link.name)
         return route(host, DEFAULT)

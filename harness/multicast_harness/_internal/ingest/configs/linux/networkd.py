@@ -20,10 +20,10 @@ from multicast_harness._internal.ingest.configs.linux.decisions import Decision,
 from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link
 from multicast_harness._internal.ingest.configs.linux.option_effects import rule_for
 from multicast_harness._internal.ingest.configs.linux.shared_rules import (
-    bond_option,
     bridge_option,
     bridge_setting,
     mac_address,
+    named_bond_option,
     route,
     tunnel_setting,
 )
@@ -34,6 +34,8 @@ from multicast_harness._internal.ingest.configs.linux.static_routes import (
 from multicast_harness._internal.ingest.configs.syntax.ini import Entry, Section, sections
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.devices import StaticGroup
+from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS, BRIDGE_OPTIONS, PORT_OPTIONS
+from multicast_harness._internal.site.network_tools import Tool
 
 _KINDS = {
     "bridge": Kind.BRIDGE,
@@ -42,39 +44,10 @@ _KINDS = {
     "vxlan": Kind.VXLAN,
     "vrf": Kind.VRF,
 }
-_BRIDGE = {
-    "MulticastSnooping": "snooping",
-    "MulticastQuerier": "querier",
-    "MulticastIGMPVersion": "igmp_version",
-    "IGMPVersion": "igmp_version",
-}
-_PORT = {
-    "MulticastRouter": "router",
-    "FastLeave": "fast_leave",
-    "MulticastFlood": "flood",
-    "MulticastToUnicast": "to_unicast",
-}
-_BOND = {
-    "Mode": "mode",
-    "LACPTransmitRate": "lacp_rate",
-    "MinLinks": "min_links",
-    "MIIMonitorSec": "miimon",
-    "UpDelaySec": "updelay",
-    "DownDelaySec": "downdelay",
-    "ARPIntervalSec": "arp_interval",
-    "ARPIPTargets": "arp_ip_target",
-    "ARPValidate": "arp_validate",
-    "ARPAllTargets": "arp_all_targets",
-    "ARPMissedMax": "arp_missed_max",
-    "PrimaryReselectPolicy": "primary_reselect",
-    "FailOverMACPolicy": "fail_over_mac",
-    "GratuitousARP": "num_grat_arp",
-    "PeerNotifyDelaySec": "peer_notif_delay",
-    "LearnPacketIntervalSec": "lp_interval",
-    "AdSelect": "ad_select",
-    "TransmitHashPolicy": "xmit_hash_policy",
-    "ResendIGMP": "resend_igmp",
-}
+_BRIDGE = {row.networkd: row.keyword for row in BRIDGE_OPTIONS.values() if row.networkd}
+_BRIDGE["IGMPVersion"] = _BRIDGE["MulticastIGMPVersion"]
+_PORT = {row.networkd: row.keyword for row in PORT_OPTIONS.values()}
+_BOND = {"Mode": "mode", **{row.networkd: key for key, row in BOND_OPTIONS.items() if row.networkd}}
 _VXLAN = {"VNI": "vni", "Id": "vni", "Local": "local", "Remote": "remote", "Group": "group"}
 _ITEM_KEYS = {
     "Route": "Destination",
@@ -93,6 +66,7 @@ _MATCH_KEYS = frozenset(
 
 def read(host: Host, lines: Sequence[Line]) -> None:
     """Parse all systemd-networkd files in the input."""
+    host.device.tooling.candidates = (Tool.NETWORKD,)
     claimed: list[str] = []
     for file in _files(sections(host.ledger, lines)):
         netdev = next((section for section in file if section.name == "NetDev"), None)
@@ -200,6 +174,8 @@ def _of_netdev(host: Host, link: Link | None, section: Section, entry: Entry) ->
     match section.name, key:
         case "NetDev", "MTUBytes":
             fate = _mtu(link, value)
+            if link.mtu and link.kind is Kind.VLAN:
+                host.device.tooling.handed_down_mtus[link.name] = link.mtu
         case "NetDev", "MACAddress":
             fate = mac_address(host)
         case "NetDev", "Kind" if value.lower() in _KINDS:
@@ -225,7 +201,7 @@ def _bond(link: Link, key: str, value: str) -> LineStatus:
         value = value.removesuffix("s")
     elif key.endswith("Sec") and value[-1:].isdigit():
         value += "s"  # The default unit of networkd is seconds, whereas the kernel's is milliseconds.
-    return bond_option(link, _BOND.get(key, key), value)
+    return named_bond_option(link, _BOND, key, value)
 
 
 def _bridge(host: Host, link: Link, key: str, value: str) -> LineStatus:

@@ -12,7 +12,6 @@ from collections.abc import Callable, Iterator
 from ipaddress import ip_address
 from itertools import pairwise
 
-from multicast_harness._internal.ingest.configs.linux.bonds import HASH_POLICIES
 from multicast_harness._internal.ingest.configs.linux.bridge_settings import parse_boolean
 
 _Check = Callable[[str], object]
@@ -54,10 +53,6 @@ def _is_next_hop(value: str) -> bool:
 
 _CHECKS: dict[str, _Check] = {
     # Bonds
-    r"(?:xmit|transmit)hashpolicy": _number(len(HASH_POLICIES) - 1, *HASH_POLICIES),
-    r"lacp(?:transmit)?rate": _number(1, "slow", "fast"),
-    r"primaryreselect(?:policy)?": _number(2, "always", "better", "failure"),
-    r"numgratarp|numunsolna|gratuiti?ousarp": _number(255),
     r"ad(?:actor)?sys(?:tem)?prio(?:rity)?": _number(65535),
     r"(?:up|down|peernotif|forward)delay|lpinterval|learnpacketinterval": _pattern(_TIME),
     # Bridges

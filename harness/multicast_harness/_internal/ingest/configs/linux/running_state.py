@@ -135,7 +135,9 @@ def _changed(options: Mapping[str, str], kind: str) -> Iterator[tuple[str, str]]
     for key, default in OPTIONS.get(kind, {}).items():
         value = options.get(key, default)
         if key.startswith("mcast_") and key.endswith("_interval") and (parse_unsigned(value) or 0) > 999:
-            value = str(round(int(value), -2))  # The kernel's conversion from jiffies is inexact.
+            # The kernel's conversion from jiffies is inexact.
+            rounded = round(int(value), -2)
+            value = default if rounded == round(int(default), -2) else str(rounded)
         if value != default:
             yield key, value
 

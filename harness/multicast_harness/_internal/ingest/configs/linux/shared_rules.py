@@ -8,6 +8,7 @@ fails or recovers.
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
 from ipaddress import IPv4Network, IPv6Network, ip_network
 
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
@@ -20,6 +21,7 @@ from multicast_harness._internal.ingest.configs.linux.bridge_settings import (
 from multicast_harness._internal.ingest.configs.linux.decisions import harmless_if, used_if
 from multicast_harness._internal.ingest.configs.linux.links import Host, Link
 from multicast_harness._internal.site.devices import Tunnel
+from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
 
 _HARMLESS_BOND = re.compile(
     r"ad(?:actor)?sys(?:tem)?prio(?:rity)?=.*|usecarrier=(?:1|yes|on)"
@@ -48,6 +50,20 @@ def bond_option(link: Link, name: str, value: str) -> LineStatus:
     """Store a bond option that has the kernel's name, and return the coverage status of the line."""
     if parse_bond_setting(link.bond, name, value):
         return LineStatus.USED
+    return _unknown_bond_option(name, value)
+
+
+def named_bond_option(link: Link, names: Mapping[str, str], name: str, value: str) -> LineStatus:
+    """Like ``bond_option``, for a format that has its own ``names``, and no numbers for the choices."""
+    key = names.get(name)
+    if key is None:
+        return _unknown_bond_option(name, value)
+    status = bond_option(link, key, value)
+    has_choices = key == "mode" or BOND_OPTIONS[key].choices
+    return LineStatus.NOT_UNDERSTOOD if has_choices and value.isdecimal() else status
+
+
+def _unknown_bond_option(name: str, value: str) -> LineStatus:
     return harmless_if(_HARMLESS_BOND.fullmatch(f"{_letters(name)}={value.lower()}"))
 
 

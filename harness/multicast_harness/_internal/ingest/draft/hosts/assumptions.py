@@ -318,7 +318,7 @@ def _mtus(path: HostPath, node: DraftNode) -> Iterator[Assumption]:
     """Yield an assumption for each host interface whose MTU is lower than the node's MTU in the model."""
     modelled = node.mtu or STANDARD_MTU
     for name in path.interfaces:
-        mtu = path.way.mtu_of(name) or (STANDARD_MTU if name == path.layers[-1] else modelled)
+        mtu = path.way.mtu_of(name)
         if mtu < modelled:
             reason = (
                 f"{name} has an MTU of {mtu}, but the model lets the node send packets of {modelled} bytes"

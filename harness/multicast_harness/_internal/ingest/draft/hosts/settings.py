@@ -13,7 +13,6 @@ from dataclasses import fields, replace
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.configs.base.line_coverage import topic_of_keyword
 from multicast_harness._internal.ingest.configs.base.line_rules import Selector
-from multicast_harness._internal.ingest.configs.linux.bonds import FAILOVER_OPTIONS
 from multicast_harness._internal.ingest.configs.linux.links import DOWN, PEER_PORT
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.bonds import bond
@@ -38,9 +37,12 @@ from multicast_harness._internal.site.devices import (
 from multicast_harness._internal.site.host_settings.defaults import (
     USUAL_MIIMON_MS,
     is_default,
+    resolve_bond,
     resolve_port,
     resolve_settings,
 )
+from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS, FAILOVER_OPTIONS
+from multicast_harness._internal.site.host_settings.tool_doubts import tool_doubts
 
 _LIKE_THE_MODEL: Mapping[str, Collection[Value]] = {
     "hash_max": range(512, 1 << 32),
@@ -69,16 +71,6 @@ _SNOOPING_ONLY = _BRIDGE_WIDE | {
     *("fast_leave", "multicast_to_unicast", "max_groups", "flood_all", "flood_reports"),
 }
 _OF_STANDBY_LINKS = ("primary", "primary_reselect", "resend_igmp", "num_grat_arp", "fail_over_mac")
-_OF_ARP_MONITOR = ("arp_ip_target", "arp_validate", "arp_all_targets", "arp_missed_max")
-_OF_LACP = ("lacp_rate", "min_links", "ad_select")
-_UNUSED_IN_MODE: Mapping[str, Collection[str]] = {
-    "lacp": (*_OF_STANDBY_LINKS, *_OF_ARP_MONITOR, "arp_interval", "lp_interval"),
-    "balance-xor": (*_OF_STANDBY_LINKS, *_OF_LACP, "lp_interval"),
-    "active-backup": ("xmit_hash_policy", *_OF_LACP, "lp_interval"),
-}
-"""Maps each bonding mode to the options that the kernel ignores in that mode
-(Documentation/networking/bonding.rst).
-"""
 _HANDLED_FIELDS = frozenset(
     {
         *("name", "description", "settings", "address", "mtu", "vlan", "over"),
@@ -142,6 +134,9 @@ def unconsumed_settings(path: HostPath, node: DraftNode) -> Iterator[Assumption]
     for bridge in path.bridges:
         yield from _unknown_fields(path, bridge)
         yield from _of_bridge(path, node, bridge)
+    for doubt in tool_doubts(device):
+        if path.includes(doubt.interface):
+            yield path.assume(doubt.code, doubt.reason, doubt.interface, _line_pattern(doubt.setting))
 
 
 def filtering_settings(host: Configuration) -> Iterator[tuple[str, Selector, Assumption]]:
@@ -201,17 +196,9 @@ def _consumed_by_bond(path: HostPath, interface: Port | RoutedInterface) -> set[
     way = path.way
     if way.bond is None or interface is not way.bond:
         return set()
-    keys = set(_UNUSED_IN_MODE.get(way.bond.bundling, ()))
+    keys = BOND_OPTIONS.keys() - resolve_bond(path.device, way.bond).keys()
     if len(way.bond.members) == 1:
         keys |= {*_OF_STANDBY_LINKS, "lacp_rate", "xmit_hash_policy", "miimon"}
-    settings = way.bond.settings
-    if "primary" not in settings:
-        keys.add("primary_reselect")
-    if "arp_interval" not in settings:
-        keys.update(_OF_ARP_MONITOR)
-    is_unmonitored = settings.get("miimon") == 0 or ("arp_interval" in settings and "miimon" not in settings)
-    if is_unmonitored:
-        keys.update(("miimon", "updelay", "downdelay"))
     drafted = bond("", way, (), ("",))
     for key in way.bond.settings:
         changed = replace(way.bond, settings=_without(way.bond.settings, key))
@@ -245,9 +232,13 @@ def _unknown_fields(
             yield _not_modelled(path, interface.name, field.name)
 
 
+def _line_pattern(key: str) -> str:
+    return _SPELLINGS.get(key, key.replace("_", ".?"))
+
+
 def _not_modelled(path: HostPath, interface: str, key: str, node: str = "") -> Assumption:
     reason = _REASONS.get(key, f"the {key} setting of {{}} is not modelled").format(interface)
-    pattern = _SPELLINGS.get(key, key.replace("_", ".?"))
+    pattern = _line_pattern(key)
     concerns_igmp = key in _SNOOPING_ONLY and key != "mld_version"  # IPv6 unicast depends on MLD
     code = AssumptionCode.MULTICAST_SETTING if concerns_igmp else AssumptionCode.HOST_SETTING
     assumption = path.assume(code, reason, interface, pattern).with_topic(topic_of_keyword(key))

@@ -16,7 +16,8 @@ from itertools import count
 
 from multicast_harness._internal.ingest.configs.pasted import with_host
 from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.site.devices import Bridge, Device, Port
+from multicast_harness._internal.site.attachments import FrameTracer
+from multicast_harness._internal.site.devices import STANDARD_MTU, Bridge, Device, Port
 from multicast_harness._internal.site.hosts import TUNNELS
 
 _WORDS = re.compile(r"[^A-Za-z0-9-]+")
@@ -44,10 +45,10 @@ class Uplink:
     bond: Port | None = None
     port: str = ""
 
-    def mtu_of(self, name: str) -> int | None:
-        """Return the MTU of one of the host's interfaces, or None if the input does not specify it."""
-        interface = self.host.device.network.interfaces.get(name)
-        return None if interface is None else interface.mtu
+    def mtu_of(self, name: str) -> int:
+        """Return the MTU of one of the host's interfaces."""
+        device = self.host.device
+        return FrameTracer(device).mtu(name) if name in device.network.interfaces else STANDARD_MTU
 
 
 def uplink(

@@ -49,7 +49,10 @@ from multicast_harness._internal.workflows.change_check.hosts.proxmox_firewall i
 from multicast_harness._internal.workflows.change_check.hosts.proxmox_inputs import Finding, proxmox_files
 from multicast_harness._internal.workflows.change_check.hosts.proxmox_sdn import sdn_findings, vnet_vlans
 from multicast_harness._internal.workflows.change_check.hosts.state import HostComparison
-from multicast_harness._internal.workflows.change_check.hosts.validation import new_invalid_options
+from multicast_harness._internal.workflows.change_check.hosts.validation import (
+    changed_tool_doubts,
+    new_invalid_options,
+)
 from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import UNNAMED_HOST
 from multicast_harness._internal.workflows.change_check.inventory import Inventory
 from multicast_harness._internal.workflows.change_check.line_diff import SettingChange, Unverified
@@ -243,6 +246,9 @@ class _HostChange:
         for difference in dict.fromkeys(comparison.differences()):
             yield from self._report(difference, site)
 
+        for doubt in changed_tool_doubts(self._pair.old.device, self._pair.new.device):
+            yield Unverified(file=str(self._new.path), reason=doubt.reason, code=doubt.code, needs_input=True)
+
         _, pasted_output = self._pair.outputs
         for line, option in new_invalid_options(self._pair.old, self._pair.new):
             if line.number in pasted_output:
@@ -340,7 +346,7 @@ class _HostChange:
                 text=culprit.text,
                 reason=difference.reason,
                 is_lost_redundancy=difference.severity is Severity.LOST_REDUNDANCY,
-                needs_input=difference.needs_failure,
+                needs_input=difference.needs_input,
             )
 
     def _culprits(self, difference: HostDifference, site: Surroundings) -> tuple[Culprit, ...]:

@@ -10,14 +10,14 @@ from typing import NamedTuple
 
 from multicast_harness._internal.ingest.configs.linux.bonds import is_bond_mode
 from multicast_harness._internal.ingest.configs.linux.links import OVS
-from multicast_harness._internal.site.devices import STANDARD_MTU, Device
+from multicast_harness._internal.site.attachments import FrameTracer
+from multicast_harness._internal.site.devices import Device
+from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
 from multicast_harness._internal.site.hosts import HostInterface, HostNetwork
 
+VLAN_MTU = "VLAN MTU"
 _MAX_VNI = (1 << 24) - 1
-_MAX_RESEND_IGMP = 255
 _MIN_IPV6_MTU = 1280
-_MODES_OF_OPTION = {"lacp_rate": {"lacp"}, "primary": {"active-backup", "balance-tlb", "balance-alb"}}
-"""The bonding options that only some modes accept."""
 
 
 class _Problem(NamedTuple):
@@ -30,12 +30,12 @@ class _Problem(NamedTuple):
 
 def rejected_combinations(device: Device) -> Iterator[_Problem]:
     """Yield the interfaces of a host that the kernel cannot create as they are configured."""
-    network = device.network
+    network, tracer = device.network, FrameTracer(device)
     yield from _duplicates(device)
     for interface in network.interfaces.values():
         yield from _stacking_problems(device, interface)
         if interface.kind == "vlan":
-            yield from _vlan_problems(network, interface)
+            yield from _vlan_problems(tracer, interface)
         has_ipv6 = any(":" in address for address in interface.addresses or ())
         if has_ipv6 and interface.mtu and interface.mtu < _MIN_IPV6_MTU:
             yield _Problem(
@@ -65,26 +65,20 @@ def _duplicates(device: Device) -> Iterator[_Problem]:
             )
 
 
-def _vlan_problems(network: HostNetwork[HostInterface], vlan: HostInterface) -> Iterator[_Problem]:
-    parent = network.interfaces.get(vlan.parent)
+def _vlan_problems(tracer: FrameTracer, vlan: HostInterface) -> Iterator[_Problem]:
+    parent = tracer.interfaces.get(vlan.parent)
     if parent is None or vlan.vlan is None:
         yield _Problem(
             interface=vlan.name,
             subject="incomplete VLAN",
             description=f"{vlan.name} lacks a parent or a VLAN ID",
         )
-    elif vlan.mtu:
-        # An interface without an MTU can inherit the MTU of the devices below it or of its master.
-        master = network.interfaces.get(parent.master, parent)
-        related = (*network.stack(parent), master)
-        inherited_mtu = max(link.mtu or STANDARD_MTU for link in related)
-        parent_mtu = parent.mtu or inherited_mtu
-        if vlan.mtu > parent_mtu:
-            yield _Problem(
-                interface=vlan.name,
-                subject="VLAN MTU",
-                description=f"{vlan.name} has a larger MTU than its parent",
-            )
+    elif vlan.mtu and vlan.mtu > (limit := tracer.mtu(parent.name)):
+        yield _Problem(
+            interface=vlan.name,
+            subject=VLAN_MTU,
+            description=f"{vlan.name} has a larger MTU than its parent ({parent.name} has {limit})",
+        )
 
 
 def _lower_interfaces(network: HostNetwork[HostInterface], interface: HostInterface) -> list[HostInterface]:
@@ -159,25 +153,12 @@ def _bond_problems(device: Device) -> Iterator[_Problem]:
             yield _Problem(
                 interface=name, subject="invalid mode", description=f"{name} has the mode {bond.bundling}"
             )
-        for option, modes in _MODES_OF_OPTION.items():
-            # Generated files often contain the default rate for every mode.
-            is_set = bond.settings.get(option, "slow") != "slow"
-            if is_set and bond.bundling and bond.bundling not in modes:
+        for option, row in BOND_OPTIONS.items():
+            # Generated files often contain the default values for every mode.
+            is_set = str(bond.settings.get(option, row.default)) != row.default
+            if is_set and row.is_rejected_in_other_modes and bond.bundling not in {"", *row.modes}:
                 yield _Problem(
                     interface=name,
                     subject=option,
                     description=f"{name} sets {option} in the mode {bond.bundling}",
                 )
-        if "arp_interval" in bond.settings and bond.settings.get("miimon"):
-            yield _Problem(
-                interface=name,
-                subject="monitor",
-                description=f"{name} runs both the MII monitor and the ARP monitor",
-            )
-        resends = bond.settings.get("resend_igmp")
-        if isinstance(resends, int) and resends > _MAX_RESEND_IGMP:
-            yield _Problem(
-                interface=name,
-                subject="resend_igmp",
-                description=f"{name} sets resend_igmp above {_MAX_RESEND_IGMP}",
-            )

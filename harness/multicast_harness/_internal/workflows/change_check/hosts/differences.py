@@ -30,8 +30,8 @@ class HostDifference:
     vlans: tuple[int, ...] = ()
     lines: tuple[Line, ...] = ()
     """The unchanged lines of the new configuration that cause the difference, if any."""
-    needs_failure: bool = False
-    """Whether the difference shows only when a link fails or recovers."""
+    needs_input: bool = False
+    """Whether no lab resolves the doubt, for example because it shows only when a link fails or recovers."""
 
     def is_like(self, other: HostDifference) -> bool:
         """Return whether another difference has the same subject, and is at least as severe."""

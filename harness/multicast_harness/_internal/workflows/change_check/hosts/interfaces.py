@@ -45,8 +45,6 @@ def compared_settings(device: Device) -> dict[str, dict[str, object]]:
             snooping=bridge.snooping.is_on,
             querier=bridge.querier.is_on or None,
         )
-        if "ifupdown" in device.platform:  # Only ifupdown2 resets a bridge without an MTU.
-            settings[name]["bridge_mtu"] = bridge.settings.get("mtu")
         for port_name in bridge.port_options:
             settings.setdefault(port_name, {}).update(resolve_port(bridge, port_name))
     return settings

@@ -6,9 +6,11 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from multicast_harness._internal.ingest.configs.linux.bonds import BRIEF_DELAY_MS, FAILOVER_OPTIONS
+from multicast_harness._internal.ingest.configs.linux.bonds import BRIEF_DELAY_MS
 from multicast_harness._internal.ingest.configs.linux.links import DOWN, PEER_PORT
-from multicast_harness._internal.site.devices import STANDARD_MTU, Port
+from multicast_harness._internal.site.devices import Device, Port
+from multicast_harness._internal.site.host_settings.defaults import resolve_bond
+from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS, BRIDGE_OPTIONS, SafeChange
 
 SWITCH_INDEPENDENT = frozenset({None, "active-backup", "balance-tlb", "balance-alb", "balance-slb"})
 """The bonding modes that work on ordinary switch ports. None stands for a port without a bond."""
@@ -24,9 +26,6 @@ class SettingEffect:
 
 _NO_RISK = SettingEffect("", lambda _old, _new: True)
 _TRACED = ("mtu", "vlans", "pvid", "default_pvid", "other_addresses", "autostart", DOWN, PEER_PORT)
-_TUNING = ("xmit_hash_policy", "bond_mode")
-_FAIL_BACK = ("primary", "primary_reselect")
-"""These settings are evaluated together with the delays of the switch ports."""
 
 
 def _is_not_slower(old_ms: int | None, new_ms: int | None) -> bool:
@@ -47,28 +46,23 @@ def _is_not_longer(old_s: float | None, new_s: float | None) -> bool:
     return old_s is None or new_s is None or new_s <= old_s
 
 
+_IS_SAFE: Mapping[SafeChange, Callable[[Any, Any], bool]] = {
+    SafeChange.NONE: lambda _old, _new: False,
+    SafeChange.ANY: lambda _old, _new: True,
+    SafeChange.FROM_DEFAULT: lambda old, _: old is None,
+    SafeChange.OFF: lambda _, new: not new,
+    SafeChange.NOT_SLOWER: _is_not_slower,
+    SafeChange.NOT_SLOWER_NOR_OFF: lambda old, new: new and _is_not_slower(old, new),
+    SafeChange.NOT_SOONER: lambda old, new: (new or 0) >= (old or 0) or old <= BRIEF_DELAY_MS,
+    SafeChange.NOT_FEWER: _is_not_fewer,
+    SafeChange.NOT_MORE: lambda old, new: (new or 0) <= (old or 1),
+}
+_BOND_RISK = "the bond reacts differently to a failure"
+
 EFFECTS: Mapping[str, SettingEffect] = {
-    **dict.fromkeys((*_TRACED, *_TUNING, *_FAIL_BACK), _NO_RISK),
-    **dict.fromkeys(
-        FAILOVER_OPTIONS - {*_FAIL_BACK}, SettingEffect("the bond reacts differently to a failure")
-    ),
-    "miimon": SettingEffect(
-        "with slow or no link monitoring, the bond keeps using a failed member",
-        lambda old, new: new and _is_not_slower(old, new),
-    ),
-    "downdelay": SettingEffect("the bond keeps using a failed member for longer", _is_not_slower),
-    "updelay": SettingEffect(
-        "the bond uses a recovered member sooner, possibly before its switch port forwards",
-        lambda old, new: (new or 0) >= (old or 0) or old <= BRIEF_DELAY_MS,
-    ),
-    "lacp_rate": SettingEffect(
-        "the bond keeps using a silent member for 90 s instead of 3 s", lambda old, _: old != "fast"
-    ),
-    "resend_igmp": SettingEffect("the bond sends fewer membership reports after a failover", _is_not_fewer),
-    "num_grat_arp": SettingEffect("the bond sends fewer gratuitous ARPs after a failover", _is_not_fewer),
-    "min_links": SettingEffect(
-        "the bond goes down if it has too few members", lambda old, new: (new or 0) <= (old or 1)
-    ),
+    **dict.fromkeys((*_TRACED, "bond_mode"), _NO_RISK),
+    **{key: SettingEffect(row.risk or _BOND_RISK, _IS_SAFE[row.safe]) for key, row in BOND_OPTIONS.items()},
+    **{key: SettingEffect(row.risk, _IS_SAFE[row.safe]) for key, row in BRIDGE_OPTIONS.items() if row.risk},
     "mode": SettingEffect(
         "the switch ports must match the new bonding mode", lambda old, new: {old, new} <= SWITCH_INDEPENDENT
     ),
@@ -77,21 +71,14 @@ EFFECTS: Mapping[str, SettingEffect] = {
     ),
     "forward_delay": SettingEffect("the ports of the bridge block for longer after link-up", _is_not_longer),
     "max_age": SettingEffect("the bridge needs longer to replace a silent link", _is_not_longer),
-    "snooping": SettingEffect(
-        "the bridge may drop multicast if the VLAN has no querier", lambda _, new: not new
-    ),
-    "querier": SettingEffect("the querier election changes in VLANs that are not simulated"),
     "filters_vlans": SettingEffect("guests may use VLAN tags that the bridge no longer handles"),
-    "bridge_mtu": SettingEffect(
-        "ifupdown2 resets a bridge without an MTU to 1500", lambda old, new: new or (old or 0) <= STANDARD_MTU
-    ),
 }
 """The effect of each setting that the trace does not decide. A setting that is missing here is unverified."""
 
 
-def fail_back_members(bond: Port | None) -> set[str]:
+def fail_back_members(device: Device, bond: Port) -> set[str]:
     """Return the members that a bond uses again as soon as they have a carrier, without any negotiation."""
-    if bond is None or bond.bundling == "lacp" or "arp_interval" in bond.settings:
+    if bond.bundling == "lacp" or "arp_interval" in resolve_bond(device, bond):
         return set()
     if bond.bundling != "active-backup":
         return set(bond.members)

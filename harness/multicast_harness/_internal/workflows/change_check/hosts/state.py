@@ -12,7 +12,6 @@ from functools import cached_property
 from itertools import pairwise
 
 from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.linux.bonds import FAILOVER_OPTIONS
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.site_network.inactive_interfaces import (
     down_interfaces,
@@ -21,6 +20,7 @@ from multicast_harness._internal.ingest.draft.site_network.inactive_interfaces i
 )
 from multicast_harness._internal.site.attachments import Attachment, FrameTracer, Tags
 from multicast_harness._internal.site.devices import Device
+from multicast_harness._internal.site.host_settings.table import FAILOVER_OPTIONS
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, format_ranges
 from multicast_harness._internal.workflows.change_check.hosts.addressing import (
     AddressComparison,
@@ -28,6 +28,7 @@ from multicast_harness._internal.workflows.change_check.hosts.addressing import 
     parse_interface_address,
     without_prefix,
 )
+from multicast_harness._internal.workflows.change_check.hosts.combinations import VLAN_MTU
 from multicast_harness._internal.workflows.change_check.hosts.differences import (
     HostDifference,
     Severity,
@@ -64,7 +65,7 @@ _MAY_BE_CARRIED = (
 )
 _LARGER_SUBNET = "gets a larger subnet, which is assumed to contain no routed host"
 _MIN_WILDCARD_VLANS = 3000
-_OF_GUESTS = frozenset({"software", "snooping", "filters_vlans", "bridge_mtu"})
+_OF_GUESTS = frozenset({"software", "snooping", "filters_vlans"})
 """The settings that every bridge has. They cannot harm the guests of a bridge that is new."""
 _SIMULATED = frozenset({"snooping", "querier", "query_use_ifaddr", "router", "vlan_snooping"})
 _DURING_FAILURE = FAILOVER_OPTIONS | {"lacp_rate"}
@@ -99,7 +100,8 @@ class HostComparison:
         """Yield the differences that remove connectivity or put it at risk."""
         for name, subject, reason, is_certain in new_invalid_values(self._old.device, self._new.device):
             severity = Severity.LOSS if is_certain else Severity.UNVERIFIED
-            yield HostDifference(severity, interface=name, subject=subject, reason=reason)
+            # A lab builds the MTU that the VLAN really gets, and would not notice that the line is rejected.
+            yield HostDifference(severity, name, subject, reason, needs_input=subject == VLAN_MTU)
         # The next two stages record the layers in use, which ``_compare_settings`` needs.
         yield from self._compare_addresses()
         yield from self._compare_guests()
@@ -459,7 +461,7 @@ class HostComparison:
                         interface=name,
                         subject=key,
                         reason=effect.risk,
-                        needs_failure=needs_failure,
+                        needs_input=needs_failure,
                     )
 
     def _new_names(self) -> dict[str, str]:
@@ -513,7 +515,9 @@ class HostComparison:
                 continue
             updelay_ms = after.settings.get("updelay") or after.settings.get("bond_updelay") or 0
             updelay_s = int(updelay_ms) / 1000
-            new_fail_back_members = fail_back_members(after) - fail_back_members(before)
+            new_fail_back_members = fail_back_members(self._new.device, after) - fail_back_members(
+                self._old.device, before
+            )
             for member in sorted(new_fail_back_members):
                 event = f"{name} now fails back to {member}, whose switch port"
                 delay_s = self._site.port_delays_s.get(member)
@@ -527,7 +531,7 @@ class HostComparison:
                 elif delay_s > updelay_s:
                     reason = f"{event} blocks for {delay_s:g} s after link-up; enable portfast or set updelay"
                     yield HostDifference(
-                        Severity.UNVERIFIED, interface=name, subject=member, reason=reason, needs_failure=True
+                        Severity.UNVERIFIED, interface=name, subject=member, reason=reason, needs_input=True
                     )
 
     def _find_loops(self) -> Iterator[HostDifference]:

@@ -4,14 +4,18 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
+from dataclasses import replace
 from ipaddress import ip_interface
 from typing import NamedTuple
 
+from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.ingest.configs.linux.option_values import invalid_options
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.devices import Device
+from multicast_harness._internal.site.host_settings.tool_doubts import ToolDoubt, ignored_options, tool_doubts
 from multicast_harness._internal.site.hosts import HostInterface
+from multicast_harness._internal.site.network_tools import ANY_IFUPDOWN, IFUPDOWN2
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
 from multicast_harness._internal.workflows.change_check.hosts.combinations import rejected_combinations
 
@@ -46,6 +50,21 @@ def new_invalid_options(old: Configuration, new: Configuration) -> Iterator[tupl
             continue
         for option in invalid_options(line.text):
             yield line, option
+
+
+def changed_tool_doubts(old: Device, new: Device) -> list[ToolDoubt]:
+    """Return the doubts and ignored options that a change introduces, and its unknown starting values."""
+    if (old.tooling.candidates, new.tooling.candidates) == (ANY_IFUPDOWN, IFUPDOWN2):
+        # A file that has not been applied yet is no evidence of the installed tool.
+        new = replace(new, tooling=replace(new.tooling, candidates=ANY_IFUPDOWN))
+    before = [*tool_doubts(old), *ignored_options(old)]
+    after = [*tool_doubts(new), *ignored_options(new)]
+    changed = {(doubt.interface, doubt.setting): doubt for doubt in after if doubt not in before}
+    for doubt in before:
+        is_remaining = doubt.interface in new.network.interfaces
+        if doubt.code is AssumptionCode.NETWORK_TOOL and is_remaining and doubt not in after:
+            changed.setdefault((doubt.interface, doubt.setting), doubt)
+    return list(changed.values())
 
 
 def _invalid_values(device: Device) -> Iterator[InvalidValue]:

@@ -228,7 +228,12 @@ def with_changed_files(old: Site, folder: str, changed: Mapping[str, Member]) ->
     )
     arguments = (folder, *old.arguments)
     return replace(
-        old, inputs=inputs, given=members, arguments=arguments, parser=FileParser(), file_keys=mover.file_keys
+        old,
+        inputs=inputs,
+        given=members,
+        arguments=arguments,
+        parser=FileParser(old.options.network_tool),
+        file_keys=mover.file_keys,
     )
 
 

@@ -15,6 +15,7 @@ from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
 from multicast_harness._internal.site.cluster import Program
 from multicast_harness._internal.site.host_files import HostFile
+from multicast_harness._internal.site.network_tools import Tool
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.procedures.ordering.kernel_state import NetworkChange
 
@@ -191,6 +192,9 @@ def _tool(path: str, change: NetworkChange, *, is_proxmox: bool, corosync_versio
     """Return the tool that reads a file, where several tools use the same path."""
     tool = usual_tool(path)
     assert tool is not None
+    specified = change.after.device.tooling.specified
+    if tool is NetworkTool.IFUPDOWN and specified:
+        return tool if specified == Tool.IFUPDOWN else NetworkTool.IFUPDOWN2
     # The releases with an older corosync do not install ifupdown2, and ifup exists with either package.
     may_be_ifupdown2 = tool is NetworkTool.IFUPDOWN and corosync_version >= CURRENT_VERSION
     if may_be_ifupdown2 and _has_ifupdown2(change, is_proxmox=is_proxmox):

@@ -1,0 +1,92 @@
+"""Find the settings of a host whose result depends on an unknown tool, or that a tool may fail to apply."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.site.devices import Device, Port
+from multicast_harness._internal.site.host_settings.defaults import bond_mode, effective_bond_options
+from multicast_harness._internal.site.host_settings.mtus import MtuResolver
+from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
+from multicast_harness._internal.site.network_tools import Tool, format_tools
+
+
+class ToolDoubt(NamedTuple):
+    """A doubt about one setting. The user can resolve the code ``NETWORK_TOOL`` by naming the tool."""
+
+    interface: str
+    setting: str
+    reason: str
+    code: AssumptionCode = AssumptionCode.HOST_SETTING
+
+
+def tool_doubts(device: Device) -> Iterator[ToolDoubt]:
+    """Yield the settings on which the possible tools disagree, and those with an unpredictable result."""
+    tools = device.tooling.candidates
+    resolvers = {tool: MtuResolver(device, tool) for tool in tools}
+    for name in device.network.interfaces:
+        yield from _disagreement(name, "mtu", {tool: resolvers[tool].mtu(name) for tool in tools})
+    for bond in _linux_bonds(device):
+        yield from _bond_doubts(bond, tools)
+    if Tool.IFUPDOWN in tools:
+        for name, option in device.tooling.ifupdown2_options:
+            effects = {tool: "ignored" if tool is Tool.IFUPDOWN else "applied" for tool in tools}
+            yield from _disagreement(name, option, effects)
+
+
+def ignored_options(device: Device) -> Iterator[ToolDoubt]:
+    """Yield the bond options that would have an effect, but that none of the possible tools applies."""
+    tools = device.tooling.candidates
+    for bond in _linux_bonds(device):
+        for key, value in effective_bond_options(bond, ()).items():
+            if key in BOND_OPTIONS and BOND_OPTIONS[key].is_ignored(tools, bond_mode(bond)):
+                reason = (
+                    f"{key} {value} has no effect on {bond.name}, because {format_tools(tools)} ignores it"
+                )
+                yield ToolDoubt(bond.name, key, reason)
+
+
+def _linux_bonds(device: Device) -> list[Port]:
+    interfaces = device.network.interfaces
+    return [
+        bond for name, bond in device.lags.items() if name in interfaces and not interfaces[name].is_ovs_bond
+    ]
+
+
+def _bond_doubts(bond: Port, tools: tuple[Tool, ...]) -> Iterator[ToolDoubt]:
+    has_both_monitors = bond.settings.get("miimon") and "arp_interval" in bond.settings
+    if has_both_monitors and not BOND_OPTIONS["arp_interval"].is_ignored(tools, bond_mode(bond)):
+        reason = (
+            f"{bond.name} sets both the MII monitor and the ARP monitor, which the kernel does not permit"
+        )
+        yield ToolDoubt(bond.name, "arp_interval", reason)
+    effective = {tool: effective_bond_options(bond, (tool,)) for tool in tools}
+    for key, row in BOND_OPTIONS.items():
+        value = bond.settings.get(key, row.default)
+        if str(value) == row.default or (key, value) == ("min_links", 1):  # One link is always needed.
+            continue
+        yield from _disagreement(
+            bond.name, key, {tool: effective[tool].get(key, "ignored") for tool in tools}
+        )
+        for tool in tools:
+            if tool in row.uncompared:
+                yield ToolDoubt(bond.name, key, f"only some releases of {tool} support {key}")
+            elif tool in row.strict_tools and key not in effective[tool]:
+                reason = (
+                    f"{tool} may reject {bond.name}, because {key} does not suit its mode or link monitor"
+                )
+                yield ToolDoubt(bond.name, key, reason)
+
+
+def _disagreement(interface: str, setting: str, values: dict[Tool, object]) -> Iterator[ToolDoubt]:
+    groups: dict[object, tuple[Tool, ...]] = {}
+    for tool, value in values.items():
+        groups[value] = (*groups.get(value, ()), tool)
+    if len(groups) > 1:
+        results = ", but ".join(f"{value} with {format_tools(tools)}" for value, tools in groups.items())
+        reason = (
+            f"the {setting} setting of {interface} is {results}; name the host's tool with --network-tool"
+        )
+        yield ToolDoubt(interface, setting, reason, AssumptionCode.NETWORK_TOOL)
