@@ -9,6 +9,7 @@ MTUs, and the predicted value of each option that has an effect in the kernel's 
 model reports a doubt is counted separately. Only a boot is compared, and not a reload.
 
 Run .ci/kernel, .ci/node-tools, and .ci/unpack for each of ifupdown, ifenslave, bridge-utils and vlan. Debian
-has no package of ifupdown2 3.9, so that comparison needs its source folder. Measurements are cached in
-~/.cache/multicast-harness/reference. Exit code 1 means that a host differs without a doubt.
+has no package of ifupdown2 3.9, so that comparison needs its source folder and .ci/unpack python3-systemd.
+Measurements are cached in ~/.cache/multicast-harness/reference. Exit code 1 means that a host differs without
+a doubt.
 """

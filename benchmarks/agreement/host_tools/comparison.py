@@ -79,7 +79,7 @@ def measure(
     if name == "ifupdown":
         job["packages"] = IFUPDOWN_PACKAGES
     elif name == "ifupdown2-3.9":
-        job["packages"] = [ifupdown2_source.resolve()]
+        job["packages"] = [ifupdown2_source.resolve(), machine.CACHE / "python3-systemd"]
     for stack in stacks:
         job["files"] |= FORMATS[name](stack)
         job["cards"] += [interface.name for interface in stack if interface.kind == "card"]

@@ -78,7 +78,11 @@ def networkd(stack: list[Interface]) -> Files:
     files = {}
     for interface in stack:
         path = f"/etc/systemd/network/{interface.name}"
-        sections = {"Match": [f"Name={interface.name}"], "Network": ["LinkLocalAddressing=no"], "Bridge": []}
+        sections = {
+            "Match": [f"Name={interface.name}"],
+            "Network": ["ConfigureWithoutCarrier=yes"],
+            "Bridge": [],
+        }
         mtu = [f"MTUBytes={interface.mtu}"] if interface.mtu else []
         if interface.kind == "card" or interface.is_alternative:
             sections["Link"], mtu = mtu, []

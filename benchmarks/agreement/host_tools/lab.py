@@ -14,6 +14,8 @@ from benchmarks.agreement.runbook_lab.stand_ins import programs
 
 _DBUS = "dbus-daemon --system --nopidfile --nosyslog; install -d -o systemd-network /run/systemd/netif"
 _DAEMONS = {"networkd": "/usr/lib/systemd/systemd-networkd", "networkmanager": "NetworkManager --debug"}
+_IGNORE_CARRIER = "[device]\nignore-carrier=yes\n"
+"""The lab has no ARP targets and no LACP partners, so some bonds have no carrier."""
 _QUIET_S = 45
 """Longer than the two forward delays for which a daemon may wait before it completes a bridge."""
 _MAX_LISTINGS = 6
@@ -28,7 +30,7 @@ def apply(tool: str, files: dict[str, str], cards: list[str], packages: list[str
     elif tool.startswith("ifupdown2"):
         _install_ifupdown2(node, packages)
     node.write("/etc/network/interfaces", "source /etc/network/interfaces.d/*\n")
-    node.write("/etc/NetworkManager/NetworkManager.conf", NETWORK_MANAGER_CONF)
+    node.write("/etc/NetworkManager/NetworkManager.conf", NETWORK_MANAGER_CONF + _IGNORE_CARRIER)
     node.boot()
     commands = (f"link add name to-{card} up type veth peer name {card} netns host\n" for card in cards)
     system.require(["ip", "-batch", "-"], "".join(commands))
@@ -57,9 +59,11 @@ def _install_ifupdown(node: Node, packages: list[str]) -> None:
 
 
 def _install_ifupdown2(node: Node, sources: list[str]) -> None:
+    """Configure ifupdown2. ``sources`` is empty, or holds another release and python3-systemd."""
     root = Path(sources[0]) if sources else system.TOOLS
     shutil.copytree(root / "etc/network/ifupdown2", node.path("/etc/network/ifupdown2"))
     if sources:
+        system.require(["cp", "-R", f"{sources[1]}/usr/lib/python3", "/usr/lib"])
         shutil.copytree(root / "ifupdown2", "/run/ifupdown2")
         Path("/run/ifupdown2/ifupdown2").symlink_to("__main__.py")
         Path("/run/ifupdown2/__main__.py").chmod(0o755)

@@ -188,7 +188,7 @@ ADDED = [
     (CARD, " vrf red"),
     *((PLAIN, f"iface bond0\n bond-{setting}") for setting in ("lacp-rate 1", "min-links 2", "miimon 500")),
     *((PLAIN, f"iface bond0\n bond-{setting}") for setting in ("xmit-hash-policy 1", "xmit-hash-policy 5")),
-    *((BACKUP, f"iface bond0\n bond-{setting}") for setting in ("primary eno2", "resend-igmp 0", "mode 2")),
+    *((BACKUP, f"iface bond0\n bond-{setting}") for setting in ("primary eno2", "num-grat-arp 0", "mode 2")),
     (BACKUP, "iface bond0\n bond-slaves eno3"),
     *((FLOODING, f"iface bond0\n bridge-{setting}") for setting in ("access 44", "pvid 44", "vids 10")),
     *((TUNNEL, f" vxlan-{name} 192.0.2.1") for name in ("local-tunnelip", "remoteip")),

@@ -12,6 +12,7 @@ iface bond0 inet static
  bond-mode {}
  bond-miimon 100
 """
+KEYFILE = "[connection]\nid=bond0\ntype=bond\n[bond]\nmode=active-backup\n"
 SWITCH = """\
 version 15.2
 hostname rack
@@ -38,7 +39,7 @@ def bond(*options, mode="active-backup"):
         (bond(), bond("downdelay 9000")),
         (bond(), bond("miimon 20000")),
         (bond(), bond("num-grat-arp 0")),
-        (bond("resend-igmp 3"), bond()),
+        ({"bond0.nmconnection": KEYFILE + "resend_igmp=3\n"}, {"bond0.nmconnection": KEYFILE}),
         (bond("lacp-rate 1", mode="802.3ad"), bond(mode="802.3ad")),
     ],
     ids=["updelay", "downdelay", "miimon", "num_grat_arp", "resend_igmp", "lacp_rate"],

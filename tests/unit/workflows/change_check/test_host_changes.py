@@ -11,6 +11,7 @@ SOURCE = "source /etc/network/interfaces.d/*\n"
 PLAIN = "auto eno1\niface eno1 inet static\n  address 10.44.0.11/24\n"
 ALIAS = "auto eno1:1\niface eno1:1 inet static\n  address 10.44.0.21/24\n"
 BRIDGED = PLAIN.replace("eno1", "br0") + "  bridge-ports eno1\n"
+PROXMOX = BRIDGED.replace("br0", "vmbr0")
 OVS = (
     "auto vmbr0\niface vmbr0 inet manual\n  ovs_type OVSBridge\n  ovs_ports eno1 mgmt\n"
     "auto mgmt\niface mgmt inet static\n  ovs_type OVSIntPort\n  ovs_bridge vmbr0\n  ovs_options tag=44\n"
@@ -57,8 +58,8 @@ def networkd(old, new):
         (HOST, HOST + SOURCE),
         (PLAIN, PLAIN + "  mtu 9000\n"),
         (PLAIN, BRIDGED),
-        (BRIDGED, BRIDGED + "  bridge-vlan-aware yes\n  bridge-vids 2-4094\n"),
-        (BRIDGED, BRIDGED + VNET),
+        (PROXMOX, PROXMOX + "  bridge-vlan-aware yes\n  bridge-vids 2-4094\n"),
+        (PROXMOX, PROXMOX + VNET.replace("br0", "vmbr0")),
         (OVS, OVS.replace("mgmt", "vlan44")),
         (OVS, f"{OVS}iface ln_a\n  ovs_bridge vmbr0\n  ovs_options tag=70\n{GUESTS.replace('eno3', 'ln_a')}"),
         (HOST, f"{HOST}auto bond1\niface bond1\n  bond-slaves eno3\n  clag-id 7\n"),

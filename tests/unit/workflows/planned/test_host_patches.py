@@ -119,7 +119,7 @@ def changed_lines(change: SiteChange) -> list[str]:
             "+auto bond0.20|+iface bond0.20 inet static|+address 10.2.0.12/24",
         ),
         ("ifupdown", "ip link set dev bond0 type bond mode 802.3ad", "-bond-mode 1|+bond-mode 802.3ad"),
-        ("ifupdown", "ip link set dev bond0 mtu 9000;ip link set dev vmbr0 mtu 9000", "+mtu 9000"),
+        ("ifupdown", "ip link set dev bond0 mtu 9000;ip link set dev vmbr0 mtu 9000", "+mtu 9000|+mtu 9000"),
         ("ifupdown", "bridge vlan add dev bond0 vid 10", "-bridge-vids 11|+bridge-vids 11 10"),
         ("ifupdown", ROUTE, "+post-up ip route replace 10.1.0.0/24 via 10.0.0.21"),
         (

@@ -91,6 +91,10 @@ def effective_bond_options(bond: Port, tools: tuple[Tool, ...]) -> Settings:
     miimon = bond.settings.get("miimon")
     if miimon == 0 and Tool.NETWORKD in tools:
         miimon = None  # networkd does not pass this value to the kernel.
+    if not miimon and tools == (Tool.IFUPDOWN,):  # ifenslave sets the monitor before the mode enables it.
+        miimon = None
+        for key in options.BOND_DELAYS:
+            settings.pop(key, None)
     if is_mode_known and mode not in ARP_MODES:
         settings["miimon"] = USUAL_MIIMON_MS if miimon is None else miimon
     elif Tool.NETWORK_MANAGER in tools and miimon is None and "arp_interval" not in settings:
@@ -101,6 +105,8 @@ def effective_bond_options(bond: Port, tools: tuple[Tool, ...]) -> Settings:
     for key, row in BOND_OPTIONS.items():
         if row.requires and not settings.get(row.requires):
             settings.pop(key, None)
+        elif row.requires == "miimon" and key in settings:  # The kernel counts a delay in whole intervals.
+            settings[key] = int(settings[key]) - int(settings[key]) % int(settings["miimon"])
     return settings
 
 

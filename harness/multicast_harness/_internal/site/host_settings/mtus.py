@@ -6,7 +6,7 @@ set, and a VLAN interface starts with the MTU of its parent, which it cannot exc
 - ifupdown2 sets a bridge without an MTU to 1500.
 - ifupdown gives the ports of a bridge its MTU, and raises a ``vlan-raw-device``. It skips the stanza of a
   card that has no ``auto`` line.
-- networkd raises a parent without an MTU to fit the tagged frames of its VLAN interfaces.
+- networkd raises a parent without an MTU to the MTU of its VLAN interfaces.
 """
 
 from __future__ import annotations
@@ -14,8 +14,6 @@ from __future__ import annotations
 from multicast_harness._internal.site.devices import STANDARD_MTU, Device
 from multicast_harness._internal.site.hosts import OVS_INTERNAL, HostInterface
 from multicast_harness._internal.site.network_tools import IFUPDOWN2, Tool
-
-_TAG_BYTES = 4
 
 
 class MtuResolver:
@@ -55,17 +53,58 @@ class MtuResolver:
             return self._requested_by_ifupdown(interface, demand)
         if interface.mtu:
             return interface.mtu
-        if self._tool is Tool.NETWORKD and demand + _TAG_BYTES > STANDARD_MTU:
-            return demand + _TAG_BYTES
+        if self._tool is Tool.NETWORKD and demand > STANDARD_MTU:
+            return demand
+        return STANDARD_MTU if self._is_linux_bridge(interface) and self._tool in IFUPDOWN2 else None
+
+    def why_uncertain(self, interface: HostInterface) -> str:
+        """Return the reason why the MTU of an interface depends on timing or a release, if it does."""
+        name, requested = interface.name, self.requested(interface)
+        if self._tool is Tool.NETWORK_MANAGER and (reason := self._why_overridden(interface)):
+            return reason
+        lower = min((self.mtu(found.name) for found in self._device.network.lower(interface)), default=0)
+        if not lower or lower == (requested or STANDARD_MTU) or name in self._device.tooling.hook_mtus:
+            return ""
+        if interface.kind == "vlan" and self._tool is Tool.IFUPDOWN and (requested or 0) > lower:
+            return f"ifupdown may not start {name}, because its MTU exceeds that of its parent"
+        if self._may_follow_lower_devices(interface):
+            sizes = f"{requested or STANDARD_MTU} or {lower}"
+            return f"{name} may get the MTU {sizes}; specify the same MTU for it and its lower devices"
+        return ""
+
+    def _why_overridden(self, interface: HostInterface) -> str:
+        """Describe an MTU that depends on the order in which NetworkManager activates two profiles."""
+        name, size = interface.name, self.mtu(interface.name)
+        if interface.master in self._device.lags and interface.mtu not in {None, size}:
+            return f"{name} may get its own MTU or that of its bond; specify the same MTU for both"
+        parent = self._interfaces.get(interface.parent)
+        if parent is not None and self._is_linux_bridge(parent) and parent.mtu == size:
+            return f"{name} may get the MTU {size - 1}, which NetworkManager briefly sets on {parent.name}"
+        return ""
+
+    def _may_follow_lower_devices(self, interface: HostInterface) -> bool:
+        if interface.kind == "vlan":  # NetworkManager updates an inherited MTU only with the addresses.
+            return self._tool is Tool.NETWORK_MANAGER and not (interface.mtu or interface.addresses)
+        if not self._is_linux_bridge(interface):
+            return False
+        if self._tool is Tool.NETWORKD:  # Older kernels do not keep an MTU that a bridge is created with.
+            return bool(self.requested(interface))
+        # ifupdown2 skips the reset if its cache does not show the new port yet.
+        is_reset = self._tool in IFUPDOWN2 and not interface.mtu
+        users = (other for other in self._interfaces.values() if interface.name in {other.name, other.parent})
+        return is_reset and any(user.addresses for user in users)
+
+    def _is_linux_bridge(self, interface: HostInterface) -> bool:
         bridge = self._device.bridges.get(interface.name)
-        is_linux_bridge = bridge is not None and not bridge.kind
-        return STANDARD_MTU if is_linux_bridge and self._tool in IFUPDOWN2 else None
+        return bridge is not None and not bridge.kind
 
     def _requested_by_ifupdown(self, interface: HostInterface, demand: int) -> int | None:
         if of_bridge := self._device.tooling.handed_down_mtus.get(interface.master):
             return of_bridge
+        master = self._device.bridges.get(interface.master)
+        is_ovs_port = master is not None and bool(master.kind)
         is_started = interface.kind or interface.addresses or interface.name in self._device.start_classes
-        own = interface.mtu if is_started else None
+        own = interface.mtu if is_started or is_ovs_port else None
         return demand if demand > (own or STANDARD_MTU) else own
 
     def _is_limited_by_parent(self, interface: HostInterface) -> bool:

@@ -74,9 +74,11 @@ class Option:
     tool_modes: Mapping[Tool, tuple[str, ...]] = field(default_factory=dict)
     """The tools that apply the option in only some of its modes."""
     strict_tools: tuple[Tool, ...] = ()
-    """The tools that may not create the bond if the mode or a missing option prevents any effect."""
+    """The tools that may leave the bond incomplete if the mode or a missing option prevents any effect."""
     uncompared: tuple[Tool, ...] = ()
     """The tools that have the option only in later releases than the compared one."""
+    unsupported_values: Mapping[Tool, tuple[str, ...]] = field(default_factory=dict)
+    """The values that the compared release of a tool ignores."""
     safe: SafeChange = SafeChange.NONE
     risk: str = ""
     """The possible effect of any other change."""
@@ -109,7 +111,7 @@ BOND_OPTIONS: Mapping[str, Option] = {
         networkd="UpDelaySec",
         netplan="up-delay",
         requires="miimon",
-        strict_tools=_DAEMONS,
+        strict_tools=(*_DAEMONS, *IFUPDOWN2),
         safe=SafeChange.NOT_SOONER,
         risk="the bond uses a recovered member sooner, possibly before its switch port forwards",
     ),
@@ -119,7 +121,7 @@ BOND_OPTIONS: Mapping[str, Option] = {
         networkd="DownDelaySec",
         netplan="down-delay",
         requires="miimon",
-        strict_tools=_DAEMONS,
+        strict_tools=(*_DAEMONS, *IFUPDOWN2),
         safe=SafeChange.NOT_SLOWER,
         risk="the bond keeps using a failed member for longer",
     ),
@@ -148,6 +150,7 @@ BOND_OPTIONS: Mapping[str, Option] = {
         "none",
         networkd="ARPValidate",
         netplan="arp-validate",
+        unsupported_values={Tool.NETWORKD: ("filter", "filter_active", "filter_backup")},
         choices=("none", "active", "backup", "all", "filter", "filter_active", "filter_backup"),
         modes=ARP_MODES,
         is_rejected_in_other_modes=True,
@@ -183,7 +186,7 @@ BOND_OPTIONS: Mapping[str, Option] = {
         netplan="primary",
         modes=_STANDBY_MODES,
         is_rejected_in_other_modes=True,
-        strict_tools=(Tool.NETWORK_MANAGER,),
+        strict_tools=_DAEMONS,
         safe=SafeChange.ANY,
     ),
     "primary_reselect": Option(
@@ -210,6 +213,7 @@ BOND_OPTIONS: Mapping[str, Option] = {
         "1",
         networkd="GratuitousARP",
         netplan="gratuitous-arp",
+        unsupported_values={Tool.NETWORK_MANAGER: ("0",)},
         maximum=255,
         modes=_STANDBY_MODES,
         safe=SafeChange.NOT_FEWER,
@@ -229,6 +233,7 @@ BOND_OPTIONS: Mapping[str, Option] = {
         "layer2",
         networkd="TransmitHashPolicy",
         netplan="transmit-hash-policy",
+        unsupported_values=dict.fromkeys((Tool.NETWORKD, Tool.IFUPDOWN2_3_0), ("vlan+srcmac",)),
         choices=("layer2", "layer3+4", "layer2+3", "encap2+3", "encap3+4", "vlan+srcmac"),
         modes=("balance-xor", "lacp", "balance-tlb", "balance-alb"),
         safe=SafeChange.ANY,
@@ -282,7 +287,7 @@ BOND_OPTIONS: Mapping[str, Option] = {
         networkd="LearnPacketIntervalSec",
         netplan="learn-packet-interval",
         modes=("balance-tlb", "balance-alb"),
-        ignored_by=ANY_IFUPDOWN,
+        ignored_by=(*ANY_IFUPDOWN, Tool.NETWORKD),
     ),
 }
 

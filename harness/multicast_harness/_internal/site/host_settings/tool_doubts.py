@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.site.devices import Device, Port
+from multicast_harness._internal.site.devices import Device, Port, Settings, Value
 from multicast_harness._internal.site.host_settings.defaults import bond_mode, effective_bond_options
 from multicast_harness._internal.site.host_settings.mtus import MtuResolver
 from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
@@ -26,8 +26,12 @@ def tool_doubts(device: Device) -> Iterator[ToolDoubt]:
     """Yield the settings on which the possible tools disagree, and those with an unpredictable result."""
     tools = device.tooling.candidates
     resolvers = {tool: MtuResolver(device, tool) for tool in tools}
-    for name in device.network.interfaces:
-        yield from _disagreement(name, "mtu", {tool: resolvers[tool].mtu(name) for tool in tools})
+    for name, interface in device.network.interfaces.items():
+        disagreements = list(_disagreement(name, "mtu", {tool: resolvers[tool].mtu(name) for tool in tools}))
+        yield from disagreements
+        reason = max((resolver.why_uncertain(interface) for resolver in resolvers.values()), default="")
+        if reason and not disagreements:
+            yield ToolDoubt(name, "mtu", reason, AssumptionCode.HOST_MTU)
     for bond in _linux_bonds(device):
         yield from _bond_doubts(bond, tools)
     if Tool.IFUPDOWN in tools:
@@ -64,23 +68,30 @@ def _bond_doubts(bond: Port, tools: tuple[Tool, ...]) -> Iterator[ToolDoubt]:
         yield ToolDoubt(bond.name, "arp_interval", reason)
     effective = {tool: effective_bond_options(bond, (tool,)) for tool in tools}
     for key, row in BOND_OPTIONS.items():
-        value = bond.settings.get(key, row.default)
-        if str(value) == row.default or (key, value) == ("min_links", 1):  # One link is always needed.
+        value = bond.settings.get(key)
+        if value is None or (key, value) == ("min_links", 1):  # A bond always needs one link.
             continue
-        yield from _disagreement(
-            bond.name, key, {tool: effective[tool].get(key, "ignored") for tool in tools}
-        )
+        results = {tool: effective[tool].get(key, row.default or "empty") for tool in tools}
+        yield from _disagreement(bond.name, key, results)
         for tool in tools:
-            if tool in row.uncompared:
-                yield ToolDoubt(bond.name, key, f"only some releases of {tool} support {key}")
-            elif tool in row.strict_tools and key not in effective[tool]:
-                reason = (
-                    f"{tool} may reject {bond.name}, because {key} does not suit its mode or link monitor"
-                )
-                yield ToolDoubt(bond.name, key, reason)
+            if str(value) != row.default and (problem := _problem(tool, key, value, effective[tool])):
+                yield ToolDoubt(bond.name, key, f"{format_tools(tools)} {problem}")
+                break
 
 
-def _disagreement(interface: str, setting: str, values: dict[Tool, object]) -> Iterator[ToolDoubt]:
+def _problem(tool: Tool, key: str, value: Value, effective: Settings) -> str:
+    """Return the way in which a tool may fail to apply a bond option, or an empty string."""
+    row = BOND_OPTIONS[key]
+    is_new_value = key in effective and str(value) in row.unsupported_values.get(tool, ())
+    if tool in row.uncompared or is_new_value:
+        return f"may not support {key} {value}"
+    lacks_target = key == "arp_interval" and "arp_ip_target" not in effective
+    if tool in row.strict_tools and (key not in effective or lacks_target):
+        return f"may not set up the bond correctly, because {key} does not suit its mode or link monitor"
+    return ""
+
+
+def _disagreement(interface: str, setting: str, values: Mapping[Tool, object]) -> Iterator[ToolDoubt]:
     groups: dict[object, tuple[Tool, ...]] = {}
     for tool, value in values.items():
         groups[value] = (*groups.get(value, ()), tool)

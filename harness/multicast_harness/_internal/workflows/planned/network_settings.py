@@ -10,7 +10,7 @@ from typing import NamedTuple
 from multicast_harness._internal.ingest.configs.linux.bonds import bond_mode
 from multicast_harness._internal.site.attachments import FrameTracer
 from multicast_harness._internal.site.devices import STANDARD_MTU, Device, Port
-from multicast_harness._internal.site.host_settings.defaults import KERNEL_DEFAULTS, resolve_bond
+from multicast_harness._internal.site.host_settings.defaults import KERNEL_DEFAULTS
 from multicast_harness._internal.site.host_settings.interfaces import bond_options, bridge_options
 from multicast_harness._internal.site.vlan_ranges import vlans
 from multicast_harness._internal.workflows.planned.files import NoPatchError
@@ -59,7 +59,7 @@ def editable_settings(device: Device) -> Settings:
         found |= {Key(name, "address", address): PRESENT for address in link.addresses or ()}
     for name, bond in device.lags.items():
         # The delay and the rate are edited even if they have no effect yet, which another edit may change.
-        values = {**KERNEL_DEFAULTS["bond"], **resolve_bond(device, bond), **bond_options(device, bond)}
+        values = {**KERNEL_DEFAULTS["bond"], **bond_options(device, bond), **bond.settings}
         found |= {Key(name, option): str(values[option]) for option in _BOND_OPTIONS}
         if not bond.bundling:
             found[Key(name, "mode")] = ""  # A line that selects the default mode must remain recognisable.

@@ -49,6 +49,8 @@ def parse_bond_setting(settings: Settings, name: str, value: str) -> bool:
     if row.type is ValueType.ADDRESSES:
         return _add_arp_targets(settings, value)
     parsed = _parse_value(row, value)
+    if parsed is None and name == "xmit_hash_policy":
+        parsed = value  # No policy affects delivery, and the change check reports a new invalid value.
     if parsed is None:
         return False
     settings[name] = parsed

@@ -46,8 +46,6 @@ _NEEDS_IFUPDOWN2 = re.compile(
 )
 """Matches the options without which a file cannot work, and that the original ifupdown lacks."""
 _IDENTIFIES_IFUPDOWN2 = re.compile(rf"\s*(?:iface \S+\s*$|%\s*for |(?:{_NEEDS_IFUPDOWN2.pattern})\s)")
-_OLD_PROXMOX = re.compile(r"\s*(?:bridge_ports|allow-vmbr\d+)\s")
-"""Matches the notation of the releases of Proxmox VE that had the original ifupdown."""
 _INLINE_COMMENT = "ifupdown does not support inline comments and treats the text after # as part of the value"
 
 
@@ -99,8 +97,10 @@ def read(host: Host, lines: Sequence[Line]) -> None:
 def _describe_tools(host: Host, lines: Sequence[Line]) -> None:
     """Store the possible tools, and the MTUs that the scripts of bridge-utils and vlan hand down."""
     tooling = host.device.tooling
-    is_proxmox = any(name.startswith("vmbr") for name in host.links)
-    is_current_proxmox = is_proxmox and not any(_OLD_PROXMOX.match(line.text) for line in lines)
+    # The releases of Proxmox VE that had the original ifupdown wrote their options with underscores.
+    keys = {line.text.split(maxsplit=1)[0] for line in lines if line.text.strip()}
+    is_old_notation = "bridge_ports" in keys and "bridge-ports" not in keys
+    is_current_proxmox = any(name.startswith("vmbr") for name in host.links) and not is_old_notation
     if tooling.specified:
         tooling.candidates = TOOL_CHOICES[tooling.specified]
     elif is_current_proxmox or any(_IDENTIFIES_IFUPDOWN2.match(line.text) for line in lines):

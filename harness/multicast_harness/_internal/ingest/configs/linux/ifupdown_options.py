@@ -30,6 +30,7 @@ from multicast_harness._internal.ingest.configs.linux.shared_rules import (
 )
 from multicast_harness._internal.site.devices import Tunnel
 from multicast_harness._internal.site.host_settings.table import BRIDGE_OPTIONS, PORT_OPTIONS
+from multicast_harness._internal.site.network_tools import Tool
 
 _HARMLESS = re.compile(
     r"dns-[\w-]+|gateway|metric|network|broadcast|hostname|client|vendor|leasetime|leasehours|accept-ra|autoconf"
@@ -131,6 +132,11 @@ def _other_option(host: Host, link: Link, name: str, value: str) -> LineStatus:
         return host.decision.matters_on_change("link negotiation is not modelled")
     if name.startswith("bridge-"):
         return _bridge_option(host, link, name.removeprefix("bridge-"), value)
+    if name == "bond-primary-reselect" and value in {"1", "2"}:
+        host.decision.doubt_if(
+            lambda: host.device.tooling.candidates != (Tool.IFUPDOWN,),
+            "ifupdown2 ignores a number here; use better or failure",
+        )
     if name.startswith("bond-"):
         fate = bond_option(link, name.removeprefix("bond-"), value)
         if fate is LineStatus.USED:

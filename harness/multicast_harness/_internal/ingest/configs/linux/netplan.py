@@ -269,6 +269,8 @@ class _Reader:
             self._refer(node)
         if key == "arp-ip-targets" and isinstance(node, tree.Sequence):
             text = " ".join(map(_text, node.items))
+        if link.kind is Kind.BOND and text == "0" and _BOND.get(key) in {"resend_igmp", "num_grat_arp"}:
+            return self._host.decision.matters_on_change("netplan ignores the value 0 for this option")
         if link.kind is Kind.BOND:
             return named_bond_option(link, _BOND, key, text)
         return bridge_option(self._host, link, key, text)

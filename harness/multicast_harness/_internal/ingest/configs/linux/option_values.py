@@ -13,6 +13,7 @@ from ipaddress import ip_address
 from itertools import pairwise
 
 from multicast_harness._internal.ingest.configs.linux.bridge_settings import parse_boolean
+from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
 
 _Check = Callable[[str], object]
 _MAX_U32 = (1 << 32) - 1
@@ -51,8 +52,19 @@ def _is_next_hop(value: str) -> bool:
         return False
 
 
+def _bond_checks() -> Iterator[tuple[str, _Check]]:
+    for key, row in BOND_OPTIONS.items():
+        if row.choices or row.maximum:
+            spellings = "|".join(filter(None, (key, row.networkd, row.netplan)))
+            yield (
+                re.sub(r"[-_]", "", spellings.lower()),
+                _number(row.maximum or len(row.choices) - 1, *row.choices),
+            )
+
+
 _CHECKS: dict[str, _Check] = {
     # Bonds
+    **dict(_bond_checks()),
     r"ad(?:actor)?sys(?:tem)?prio(?:rity)?": _number(65535),
     r"(?:up|down|peernotif|forward)delay|lpinterval|learnpacketinterval": _pattern(_TIME),
     # Bridges

@@ -22,6 +22,7 @@ from multicast_harness._internal.ingest.configs.linux.decisions import harmless_
 from multicast_harness._internal.ingest.configs.linux.links import Host, Link
 from multicast_harness._internal.site.devices import Tunnel
 from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
+from multicast_harness._internal.site.network_tools import Tool
 
 _HARMLESS_BOND = re.compile(
     r"ad(?:actor)?sys(?:tem)?prio(?:rity)?=.*|usecarrier=(?:1|yes|on)"
@@ -97,12 +98,23 @@ def bridge_option(host: Host, link: Link, name: str, value: str, *, units_per_s:
         link.bridge["stp"] = parse_boolean(value) is not False
         return used_if(parse_boolean(value) is not None)
     if name in _STP_TIMERS:
+        if value in {"0", "1"}:
+            host.decision.doubt_if(
+                lambda: _rejects_short_timer(host, link),
+                "this timer is too short for STP, so it or the bridge is rejected",
+            )
         if _stp_timer(link, _STP_TIMERS[name], value, units_per_s) and link.bridge.get("stp"):
             return LineStatus.USED
         return host.decision.matters_on_change("spanning tree timers apply only while STP is on")
     if _STP_PARAMETER.fullmatch(name):
         return host.decision.matters_on_change("the election of the root bridge is not modelled on hosts")
     return harmless_if(name in _AGEING)
+
+
+def _rejects_short_timer(host: Host, bridge: Link) -> bool:
+    """Return whether the host's tool rejects a timer below the limit. The other tools raise the timer."""
+    is_strict = not {Tool.IFUPDOWN, Tool.NETWORK_MANAGER}.isdisjoint(host.device.tooling.candidates)
+    return is_strict and bool(bridge.bridge.get("stp"))
 
 
 def _stp_timer(link: Link, key: str, value: str, units_per_s: int) -> bool:
