@@ -29,14 +29,16 @@ def two_switches(commands=FAST):
     return files
 
 
-def audited(capsys, others, host=HOST):
+def audited(capsys, others, host=HOST, tool="ifupdown"):
     """Return the report, and its findings by the kind of their first failure."""
     files = {"corosync.conf": COROSYNC.format("".join(map(NODE.format, NUMBERS)))}
     files |= {f"n{number}.interfaces": host.format(number) for number in NUMBERS}
     files |= others
     for name, text in files.items():
         Path(name).write_text(text, encoding="utf-8")
-    execute(["audit", *files, "--fencing", "proxmox", "--jobs", "1", "--format", "json"])
+    execute(
+        ["audit", *files, "--fencing", "proxmox", "--network-tool", tool, "--jobs", "1", "--format", "json"]
+    )
     report = json.loads(capsys.readouterr().out)
     kinds = {failure["name"]: failure["kinds"][0] for failure in report["failures"]}
     return report, {kinds[finding["failures"][0]]: finding for finding in report["findings"]}
@@ -58,6 +60,15 @@ def test_arp_monitor_fails_over_and_fails_back(capsys):
     report, findings = audited(capsys, two_switches(), HOST + ARP_MONITOR)
     assert "switch-restart-left" in {failure["name"] for failure in report["failures"]}
     assert findings.keys().isdisjoint({"switch", "member-down", "switch-restart"})
+
+
+def test_bond_never_fails_over_if_ifupdown2_ignores_its_arp_monitor(capsys):
+    monitor = ARP_MONITOR.removeprefix(" bond-miimon 0\n")
+    report, findings = audited(
+        capsys, two_switches(), HOST.replace(" bond-miimon 100\n", monitor), "ifupdown2"
+    )
+    assert report["status"] == "failed"
+    assert {"switch", "member-down"} <= findings.keys()
 
 
 def test_finding_that_depends_on_an_ignored_option_is_unverified(capsys):

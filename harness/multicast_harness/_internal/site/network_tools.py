@@ -36,6 +36,8 @@ class Tooling:
     """The MTUs of bridges and VLAN interfaces that are written so that a tool can apply them further down."""
     hook_mtus: set[str] = field(default_factory=set)
     """The interfaces whose MTU is set by a command."""
+    repeated_options: list[tuple[str, str]] = field(default_factory=list)
+    """The interface and the name of each single-valued option that has two values in one stanza."""
     ifupdown2_options: list[tuple[str, str]] = field(default_factory=list)
     """The interface and the name of each option that the original ifupdown lacks, except for bond options."""
 

@@ -65,8 +65,12 @@ class MtuResolver:
         lower = min((self.mtu(found.name) for found in self._device.network.lower(interface)), default=0)
         if not lower or lower == (requested or STANDARD_MTU) or name in self._device.tooling.hook_mtus:
             return ""
-        if interface.kind == "vlan" and self._tool is Tool.IFUPDOWN and (requested or 0) > lower:
-            return f"ifupdown may not start {name}, because its MTU exceeds that of its parent"
+        if (
+            interface.kind == "vlan"
+            and self._tool in {Tool.IFUPDOWN, Tool.NETWORKD}
+            and (requested or 0) > lower
+        ):
+            return f"{self._tool} may not start {name}, because its MTU exceeds that of its parent"
         if self._may_follow_lower_devices(interface):
             sizes = f"{requested or STANDARD_MTU} or {lower}"
             return f"{name} may get the MTU {sizes}; specify the same MTU for it and its lower devices"

@@ -34,6 +34,9 @@ def tool_doubts(device: Device) -> Iterator[ToolDoubt]:
             yield ToolDoubt(name, "mtu", reason, AssumptionCode.HOST_MTU)
     for bond in _linux_bonds(device):
         yield from _bond_doubts(bond, tools)
+    for name, option in device.tooling.repeated_options:
+        reason = f"{name} sets {option} twice, and {format_tools(tools)} may not use the last value"
+        yield ToolDoubt(name, option, reason)
     if Tool.IFUPDOWN in tools:
         for name, option in device.tooling.ifupdown2_options:
             effects = {tool: "ignored" if tool is Tool.IFUPDOWN else "applied" for tool in tools}

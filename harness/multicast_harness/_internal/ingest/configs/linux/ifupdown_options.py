@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness._internal.ingest.configs.linux.bridge_settings import (
@@ -47,6 +47,7 @@ _DEFAULT_VALUE = re.compile(
     r"|bridge-(?:learning|unicast-flood|broadcast-flood|allow-untagged)=(?:on|yes)"
     r"|bridge-(?:arp-nd-suppress|disable-mac-learning)=(?:off|no|0)"
 )
+_SINGLE_VALUED = re.compile(r"mtu|bond-(?!slaves|ports|arp-ip-target).*|bridge-(?:stp|mcsnoop|mcquerier)")
 _OVS_TYPES = {"OVSBridge": Kind.BRIDGE, "OVSBond": Kind.BOND, "OVSPort": None, "OVSIntPort": None}
 _BRIDGE = {
     **{row.ifupdown: row.keyword for row in BRIDGE_OPTIONS.values() if row.ifupdown},
@@ -91,6 +92,7 @@ class Stanza:
     method: str = ""
     ovs_type: str = ""
     metric: str = ""
+    first_values: dict[str, str] = field(default_factory=dict)
 
 
 def can_affect_traffic(key: str) -> bool:
@@ -114,6 +116,8 @@ def parse_option(host: Host, stanza: Stanza, key: str, value: str) -> LineStatus
     name, link = _plain(key), stanza.link
     if stanza.vlan is not None:
         return used_if(name == "bridge-igmp-querier-src" and _querier_source(host, f"{stanza.vlan}={value}"))
+    if _SINGLE_VALUED.fullmatch(name) and stanza.first_values.setdefault(name, value) != value:
+        host.device.tooling.repeated_options.append((link.name, name))
     if name == "metric":
         stanza.metric = value
     if not can_affect_traffic(name) or _DEFAULT_VALUE.fullmatch(f"{name}={value.lower()}"):
