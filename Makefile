@@ -23,7 +23,7 @@ help: ## List the available targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "make %-10s %s\n", $$1, $$2}' Makefile
 
 scenarios: $(STAMP) ## Run every scenario in real network namespaces and compare the results with the model
-	@$(BIN)/pytest scenarios/ --harness-compare=model $(ARGS)
+	@.ci/scenarios $(BIN) $(ARGS)
 
 test: $(STAMP) ## Run the quick tests, which cover every command and include some labs
 	@$(PARALLEL_PYTEST) $(NO_LOG_CAPTURE) --part=quick $(ARGS)

@@ -143,7 +143,7 @@ runs:
                 found = matches(entry)
                 if not found:
                     fail(f"{entry!r} matches no file or folder; check out the repository and correct the input 'scenarios'")
-                if not any(os.path.isfile(path) or any(Path(path).rglob("*.scenario.yaml")) for path, _ in found):
+                if not any(os.path.isfile(path) or any(Path(path).rglob("*.scenario.y*ml")) for path, _ in found):
                     fail(f"{entry!r} contains no *.scenario.yaml file; correct the input 'scenarios'")
                 scenarios += [("./" if path.startswith("-") else "") + path + variant for path, variant in found]
         if not scenarios:

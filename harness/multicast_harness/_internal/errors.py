@@ -14,6 +14,7 @@ from enum import IntEnum
 from pathlib import Path
 from typing import Any, Self
 
+FOLDER_OPTION = "--folder DIR"
 _FULL = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
 
 
@@ -87,6 +88,8 @@ class HostError(HarnessError):
     """Raised when this host lacks a requirement. The message states what is missing and how to fix it."""
 
     exit_code = ExitCode.HOST_CANNOT
+    is_skippable = True
+    """Whether pytest may skip the test. A missing feature justifies a skip, but a full disk does not."""
 
     def __init__(self, missing: str, cure: str) -> None:
         self.missing = missing
@@ -94,7 +97,13 @@ class HostError(HarnessError):
         super().__init__(f"{missing}; fix: {cure}")
 
 
-def write_error(what: object, error: OSError, *, option: str = "--folder DIR") -> HostError:
+class WriteError(HostError):
+    """Raised when a file or folder cannot be created or written."""
+
+    is_skippable = False
+
+
+def write_error(what: object, error: OSError, *, option: str = FOLDER_OPTION) -> HostError:
     """Return the error to raise for a file that could not be created or written.
 
     ``option`` is the command-line option with which the user can choose another location, such as ``-o
@@ -103,7 +112,7 @@ def write_error(what: object, error: OSError, *, option: str = "--folder DIR") -
     cure = f"use another folder: {option}" if option else "use another folder"
     if error.errno in _FULL:
         cure = f"free some disk space, or {cure}"
-    return HostError(f"{what} cannot be written: {error.strerror}", cure)
+    return WriteError(f"{what} cannot be written: {error.strerror}", cure)
 
 
 class LabError(HarnessError):

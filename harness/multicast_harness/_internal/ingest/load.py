@@ -65,7 +65,7 @@ from multicast_harness._internal.ingest.service_inputs import (
 )
 from multicast_harness._internal.ingest.switch_state import hidden_mtus, reported_mtus, with_reported_mtus
 from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.scenario.loader import SUFFIX
+from multicast_harness._internal.scenario.file_names import SUFFIXES
 from multicast_harness._internal.site.ceph import CephConfig
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.flows import Flow
@@ -177,7 +177,7 @@ class Site:
     def reject_scenarios(self) -> None:
         """Raise InputFileError if the user named a scenario file."""
         for member in self.given:
-            if member.is_named and member.name.endswith(SUFFIX):
+            if member.is_named and member.name.endswith(SUFFIXES):
                 raise InputFileError(
                     f"{member.name} is a scenario file, not a configuration; to predict its results, run: "
                     f"mcast predict {shlex.quote(member.name)}"
@@ -390,7 +390,7 @@ def site_of(inputs: Inputs, options: SiteOptions = NO_OPTIONS) -> Site:
     kept, results, guesses = [], [], list(inputs.guesses)
     for member in inputs.members:
         is_loose = not (member.is_named or member.command or member.snapshot)
-        if member.name.endswith(SUFFIX) or _is_report(member):
+        if member.name.endswith(SUFFIXES) or _is_report(member):
             reason = "this file is a scenario or an mcast report, and is ignored"
             results.append(AssumptionCode.FILE_NOT_READ.assumption(file=member.name, reason=reason))
         elif profiles.is_file(member.name):

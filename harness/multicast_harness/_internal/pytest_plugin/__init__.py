@@ -21,12 +21,14 @@ from multicast_harness._internal.pytest_plugin.shared import (
     FIXTURE,
     RUNNER_KEY,
     SEARCH_FIXTURE,
+    SKIP_REASON,
     START_KEY,
-    SUFFIX,
     TOLD_KEY,
     tell,
 )
 from multicast_harness._internal.pytest_plugin.summary import print_summary
+from multicast_harness._internal.scenario.file_names import SUFFIX as SUFFIX
+from multicast_harness._internal.scenario.file_names import SUFFIXES
 
 if TYPE_CHECKING:
     from multicast_harness._internal.pytest_plugin.search_fixture import FaultSearch
@@ -121,7 +123,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption(
         "--harness-notes",
         action="store_true",
-        help="list every note about the runs, such as the reasons for retries, even if all tests passed",
+        help="list every note about the runs, such as the reasons for retries, also for tests that passed",
     )
     group.addoption(
         "--harness-hold",
@@ -229,7 +231,7 @@ def _check_captures(ports: list[str], wanted: list[str]) -> None:
 
 def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Collector | None:
     """Return a collector for a file if it is a multicast-harness scenario file. Otherwise, return None."""
-    if not file_path.name.endswith(SUFFIX):
+    if not file_path.name.endswith(SUFFIXES):
         return None
     from multicast_harness._internal.scenario.ownership import is_scenario_file  # noqa: PLC0415  needed only for scenario files
 
@@ -299,8 +301,10 @@ def pytest_runtest_protocol(item: pytest.Item, nextitem: pytest.Item | None) -> 
 def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Attach the assumptions of a scenario to its pytest report."""
+    """Attach the assumptions of a scenario, or the reason for its skip, to its pytest report."""
     report = yield
+    if report.skipped and isinstance(report.longrepr, tuple) and _uses_harness(item):
+        setattr(report, SKIP_REASON, report.longrepr[2].removeprefix("Skipped: "))
     outcome = getattr(item, "outcome", None) if START_KEY in item.stash else None
     if outcome is not None and outcome.status is not None and call.when == "call":
         setattr(report, ASSUMPTIONS, [assumption.as_data() for assumption in outcome.assumptions])
@@ -342,6 +346,10 @@ def pytest_terminal_summary(
         here = config.invocation_params.dir
         messages.append(describe_skipped_files(relative_path(file, here) for file in others))
     print_summary(terminalreporter, messages, passed=exitstatus == pytest.ExitCode.OK)
+
+
+def _uses_harness(item: pytest.Item) -> bool:
+    return START_KEY in item.stash or item.get_closest_marker(FIXTURE) is not None
 
 
 def _collection_failed(session: pytest.Session) -> bool:

@@ -30,12 +30,12 @@ from multicast_harness._internal.errors import (
     ArgumentError,
     ExitCode,
     HarnessError,
-    HostError,
     LabError,
     ScenarioError,
 )
 from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.pytest_plugin.host_errors import may_skip, with_pytest_remedy
 from multicast_harness._internal.pytest_plugin.runner import Runner
 from multicast_harness._internal.pytest_plugin.shared import REMARK, RETRIES, RUNNER_KEY, START_KEY
 from multicast_harness._internal.reporting.text import comparison, outcomes
@@ -177,7 +177,10 @@ class ScenarioItem(pytest.Item):
         except ArgumentError as error:
             raise pytest.fail.Exception(f"--harness-pcap: {error}", pytrace=False) from None
         strict = self.config.getoption("--harness-strict")
-        outcome = self.outcome = replace(self._runner.wait(self.nodeid), strict=strict)
+        outcome = self._runner.wait(self.nodeid)
+        other = outcome.other and replace(outcome.other, error=with_pytest_remedy(outcome.other.error))
+        problem = with_pytest_remedy(outcome.error)
+        outcome = self.outcome = replace(outcome, strict=strict, error=problem, other=other)
         if not outcome.virtual or outcome.other is not None:
             pcap = (word for port in self.config.getoption("--harness-pcap") for word in ("--pcap", port))
             outcome = self.outcome = replace(outcome, given=(*outcome.given, *pcap))
@@ -196,8 +199,7 @@ class ScenarioItem(pytest.Item):
             *self._compared(outcome),
             *(("assumption", str(assumption)) for assumption in outcome.assumptions),
         ]
-        is_required = self.config.getoption("--harness-require") or self.request.real_switch is not None
-        if isinstance(outcome.error, HostError) and not is_required:
+        if may_skip(self.config, outcome.error) and self.request.real_switch is None:
             pytest.skip(f"{outcome.error}; to run without a lab, use --harness-backend model")
         if outcome.error is not None:
             raise outcome.error
@@ -224,7 +226,7 @@ class ScenarioItem(pytest.Item):
     def _raise_if_diverged(self, outcome: Outcome) -> None:
         other = outcome.other
         if other is not None and other.error is not None:
-            if isinstance(other.error, HostError) and not self.config.getoption("--harness-require"):
+            if may_skip(self.config, other.error):
                 pytest.skip(str(other.error))
             raise other.error
         if other is not None and other.interrupted:

@@ -17,6 +17,7 @@ from multicast_harness._internal.engine.common.programs import DATE_VARIABLE
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.paths import relative_path
 from multicast_harness._internal.errors import ArgumentError, HarnessError, HostError, ScenarioError
+from multicast_harness._internal.pytest_plugin.host_errors import may_skip, with_pytest_remedy
 from multicast_harness._internal.pytest_plugin.lab_results import (
     attach,
     folder_name,
@@ -122,9 +123,9 @@ def reporting_errors(config: pytest.Config) -> Iterator[None]:
     try:
         yield
     except HostError as error:
-        if not config.getoption("--harness-require"):
+        if may_skip(config, error):
             pytest.skip(str(error))
-        raise pytest.fail.Exception(str(error), pytrace=False) from None
+        raise pytest.fail.Exception(str(with_pytest_remedy(error)), pytrace=False) from None
     except ArgumentError as error:
         if error.parameter != "pcap":
             raise

@@ -19,7 +19,8 @@ from multicast_harness._internal.pytest_plugin.items import ScenarioItem
 from multicast_harness._internal.pytest_plugin.lab_results import attached_result, controls_lab, not_run
 from multicast_harness._internal.pytest_plugin.runner import runs_folder
 from multicast_harness._internal.pytest_plugin.shard_key import PART_KEY
-from multicast_harness._internal.pytest_plugin.shared import SUFFIX, TOLD_KEY, tell
+from multicast_harness._internal.pytest_plugin.shared import TOLD_KEY, tell
+from multicast_harness._internal.scenario.file_names import SUFFIXES
 from multicast_harness._internal.workflows.sharding import durations
 from multicast_harness._internal.workflows.sharding.durations import Durations
 from multicast_harness._internal.workflows.sharding.local_shard import LocalShard
@@ -64,7 +65,7 @@ class ShardPlugin:
         """Record the scenario files that cannot be loaded, because the pytest session may continue without
         them.
         """
-        if report.failed and report.nodeid.endswith(SUFFIX):
+        if report.failed and report.nodeid.endswith(SUFFIXES):
             self._collection_errors[report.nodeid] = report.longreprtext
 
     @pytest.hookimpl(tryfirst=True)

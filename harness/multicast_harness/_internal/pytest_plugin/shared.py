@@ -13,7 +13,6 @@ import pytest
 if TYPE_CHECKING:
     from multicast_harness._internal.pytest_plugin.runner import Runner
 
-SUFFIX = ".scenario.yaml"
 REMARK = "remark"
 """The name of the pytest user property that holds a remark about a run, shown in the terminal summary."""
 RETRIES = "retries"
@@ -27,6 +26,8 @@ ASSUMPTIONS = "harness_assumptions"
 
 The assumptions are stored as plain data so that xdist can send them between processes.
 """
+SKIP_REASON = "harness_skip_reason"
+"""The name of the test report attribute that holds the reason why a scenario or a lab test was skipped."""
 RUNNER_KEY: pytest.StashKey[Runner] = pytest.StashKey()
 """Config stash key for the session's runner."""
 TOLD_KEY: pytest.StashKey[dict[str, None]] = pytest.StashKey()

@@ -5,11 +5,12 @@ This module is loaded into every pytest run, so it imports other modules only if
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import Any
 
 import pytest
 
-from multicast_harness._internal.pytest_plugin.shared import ASSUMPTIONS, REMARK, RETRIES
+from multicast_harness._internal.pytest_plugin.shared import ASSUMPTIONS, REMARK, RETRIES, SKIP_REASON
 from multicast_harness._internal.terminal import terminal_width, wrap_lines
 
 MAX_LINES = 10
@@ -19,22 +20,26 @@ MAX_LINES = 10
 def print_summary(reporter: pytest.TerminalReporter, messages: list[str], *, passed: bool) -> None:
     """Print the session's messages, and the notes, retries and assumptions of its tests.
 
-    After a passing session, entries are replaced by counts until the summary fits in ``MAX_LINES``.
+    After a passing session, entries are replaced by counts until the summary fits in ``MAX_LINES``. After a
+    failure, only the notes of the failed tests are printed. The reasons for skips are always printed in full.
     """
     config = reporter.config
     reports = [report for reports in reporter.stats.values() for report in reports]
-    notes = list(dict.fromkeys((*messages, *_remarks(reports))))
+    failed = [report for report in reports if getattr(report, "failed", False)]
+    first_notes = dict.fromkeys((*messages, *_remarks(failed)))
+    notes = list(dict.fromkeys((*first_notes, *_remarks(reports))))
     retries = _count_retries(reports)
     assumptions = {
         report.nodeid: getattr(report, ASSUMPTIONS) for report in reports if hasattr(report, ASSUMPTIONS)
     }
-    all_notes = config.getoption("--harness-notes") or not passed
+    all_notes = config.getoption("--harness-notes")
     all_assumptions = config.getoption("--harness-assumptions")
     available = MAX_LINES - 1 if config.getoption("--harness-html") else MAX_LINES  # for the report's path
 
     sections: dict[str, list[str]] = {}
     for limit in range(MAX_LINES, -1, -1):
-        sections["scenarios"] = _note_lines(notes, retries, len(notes) if all_notes else limit)
+        shown = limit if passed else len(first_notes)
+        sections["scenarios"] = _note_lines(notes, retries, len(notes) if all_notes else shown)
         sections["assumptions"] = _assumption_lines(assumptions, limit, show_all=all_assumptions)
         if passed:  # the notes of a failed run can contain commands
             sections = {name: list(wrap_lines(lines, terminal_width())) for name, lines in sections.items()}
@@ -43,6 +48,7 @@ def print_summary(reporter: pytest.TerminalReporter, messages: list[str], *, pas
         height += 0 if all_assumptions else _height(sections["assumptions"])
         if height <= available or not passed:
             break
+    sections["not tested"] = _skip_lines(reports)
     for heading, lines in sections.items():
         if lines:
             reporter.section(heading)
@@ -61,6 +67,11 @@ def _remarks(reports: list[Any]) -> list[str]:
             if name == REMARK:
                 remarks.append(f"{report.nodeid}: {value}")
     return remarks
+
+
+def _skip_lines(reports: list[Any]) -> list[str]:
+    reasons = Counter(getattr(report, SKIP_REASON) for report in reports if hasattr(report, SKIP_REASON))
+    return [f"{count} skipped: {reason}" for reason, count in reasons.most_common()]
 
 
 def _count_retries(reports: list[Any]) -> int:

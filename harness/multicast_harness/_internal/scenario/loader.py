@@ -22,6 +22,8 @@ from multicast_harness._internal.scenario.error_recovery import (
     gaps_from_removal,
     salvage,
 )
+from multicast_harness._internal.scenario.file_names import SUFFIX as SUFFIX  # noqa: PLC0414  re-exported
+from multicast_harness._internal.scenario.file_names import find_in_folder
 from multicast_harness._internal.scenario.flow_style import flow
 from multicast_harness._internal.scenario.linux_states import expand_linux_states
 from multicast_harness._internal.scenario.missing_files import describe_missing
@@ -43,7 +45,6 @@ from multicast_harness._internal.scenario.source import (
 )
 from multicast_harness._internal.scenario.vlans import map_values, with_vlans_as_mappings
 
-SUFFIX = ".scenario.yaml"
 BASE = "base"
 """The name of the implicit variant in a file that defines no variants."""
 
@@ -202,7 +203,7 @@ def files(paths: Iterable[Path]) -> tuple[Path, ...]:
     problems: list[Problem] = []
     for path in paths:
         if path.is_dir():
-            found.update((file.absolute(), file) for file in path.rglob(f"*{SUFFIX}"))
+            found.update((file.absolute(), file) for file in find_in_folder(path))
         elif path.exists():
             found[path.absolute()] = path
         else:

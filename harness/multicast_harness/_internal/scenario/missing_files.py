@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from multicast_harness._internal.scenario.file_names import SUFFIXES
 from multicast_harness._internal.scenario.source.suggestions import closest_match
 
-_ENDINGS = (".scenario.yaml", ".scenario.yml", ".scenario", ".yaml", ".yml")
+_ENDINGS = (*SUFFIXES, ".scenario", ".yaml", ".yml")
 
 
 def describe_missing(path: Path) -> str:

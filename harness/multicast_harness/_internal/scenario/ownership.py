@@ -38,12 +38,15 @@ _TYPO_SIMILARITY = 0.7
 
 
 def is_scenario_file(path: Path) -> bool:
-    """Return whether a file is a scenario for this harness. Return False if it cannot be read."""
+    """Return whether a file is a scenario for this harness.
+
+    A file without read permission counts as a scenario, so that the loader reports the error.
+    """
     try:
         with path.open("rb") as stream:
             text = decode(stream.read(MAX_BYTES), "replace")
-    except OSError:
-        return False
+    except OSError as error:
+        return isinstance(error, PermissionError)
     # Scan for unindented keys first, because an error can make the file invalid YAML.
     return _is_scenario(_KEY_AT_MARGIN.findall(text), text) or _is_scenario(_keys(text, path), text)
 

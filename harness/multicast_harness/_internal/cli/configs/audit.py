@@ -28,6 +28,7 @@ from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
 from multicast_harness._internal.errors import ExitCode, write_error
 from multicast_harness._internal.output import Kind, check_output_folder, write_output
 from multicast_harness._internal.reporting.html import target
+from multicast_harness._internal.scenario.file_names import scenario_stem
 from multicast_harness._internal.scenario.loader import BASE, SUFFIX, LoadedVariant
 from multicast_harness._internal.workflows.audit import reproduction
 from multicast_harness._internal.workflows.audit.model import AuditResult
@@ -156,7 +157,7 @@ def _without_temporary_paths(result: AuditResult) -> AuditResult:
 
 
 def _default_folder(variant: LoadedVariant) -> Path:
-    name = variant.file.name.removesuffix(SUFFIX) + ("" if variant.name == BASE else f"-{variant.name}")
+    name = scenario_stem(variant.file.name) + ("" if variant.name == BASE else f"-{variant.name}")
     return DEFAULT_PARENT / "audit" / re.sub(r"[^\w.-]+", "-", name)
 
 

@@ -15,6 +15,7 @@ from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.output import write_output
 from multicast_harness._internal.scenario import source
+from multicast_harness._internal.scenario.file_names import SUFFIXES, find_in_folder
 from multicast_harness._internal.scenario.loader import SUFFIX
 from multicast_harness._internal.site_options import FLAGS, NO_OPTIONS, SiteOptions
 
@@ -63,9 +64,9 @@ def _is_scenario(name: str) -> bool:
     path = Path(name)
     if path.is_dir():
         # An audit of the current folder leaves its scenarios there, with the run folders.
-        found = (file.relative_to(path) for file in path.rglob(f"*{SUFFIX}"))
+        found = (file.relative_to(path) for file in find_in_folder(path))
         return any(DEFAULT_PARENT.name not in file.parts for file in found)
-    if name.endswith(SUFFIX) or (name != "-" and not path.is_file()):
+    if name.endswith(SUFFIXES) or (name != "-" and not path.is_file()):
         return True
     try:
         tree = source.read(path)

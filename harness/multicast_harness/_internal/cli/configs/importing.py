@@ -44,7 +44,7 @@ from multicast_harness._internal.ingest.file_parser import FileStatus
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.output import Kind, check_output, is_same_file, write_output
 from multicast_harness._internal.scenario import source
-from multicast_harness._internal.scenario.loader import SUFFIX
+from multicast_harness._internal.scenario.file_names import SUFFIXES
 from multicast_harness._internal.scenario.source.decoding import decode
 from multicast_harness._internal.site.names import source_device
 from multicast_harness._internal.site_options import SiteOptions
@@ -195,7 +195,7 @@ def _is_earlier_output(name: str, output: Path) -> bool:
     """
     if name == STDIN or is_stream(output) or not is_same_file(Path(name), output):
         return False
-    if output.resolve().name.endswith(SUFFIX):
+    if output.resolve().name.endswith(SUFFIXES):
         return True
     try:
         tree = source.read(output)

@@ -23,6 +23,7 @@ from multicast_harness._internal.cli.shared.progress import ProgressLine, announ
 from multicast_harness._internal.cli.shared.value_types import Duration
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.output import check_output_folder
+from multicast_harness._internal.scenario.file_names import SUFFIXES
 from multicast_harness._internal.terminal import terminal_width
 
 if TYPE_CHECKING:
@@ -130,7 +131,7 @@ def command(
     from multicast_harness._internal.scenario.loader import SUFFIX  # noqa: PLC0415
     from multicast_harness._internal.workflows.rehearsal.result import SCENARIO, Rehearsal  # noqa: PLC0415
 
-    if scenario is not None and not scenario.name.endswith(SUFFIX):
+    if scenario is not None and not scenario.name.endswith(SUFFIXES):
         raise click.BadParameter(f"the name must end in {SUFFIX}", param_hint="--scenario")
 
     reports = _reports(markdown, junit, html)

@@ -32,6 +32,7 @@ from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.output import check_output, check_output_folder, is_same_file, write_output
 from multicast_harness._internal.reporting.html import target
 from multicast_harness._internal.reporting.text.case import case_lines
+from multicast_harness._internal.scenario.file_names import SUFFIXES
 from multicast_harness._internal.scenario.loader import SUFFIX
 from multicast_harness._internal.workflows.case.regression import SCENARIO, NoScenarioError
 from multicast_harness._internal.workflows.case.run import Case, CaseInterrupt
@@ -182,7 +183,7 @@ def _check_outputs(html: Path | None, scenario: Path | None, inputs: list[Path])
         target.check(html, inputs=inputs, option="--html")
     if scenario is None:
         return
-    if not scenario.name.endswith(SUFFIX):
+    if not scenario.name.endswith(SUFFIXES):
         message = f"pytest collects only files whose names end in {SUFFIX}; use a name such as case{SUFFIX}"
         raise click.BadParameter(message, param_hint="--scenario")
     if html is not None and (html.absolute() == scenario.absolute() or is_same_file(html, scenario)):

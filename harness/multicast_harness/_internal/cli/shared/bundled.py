@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import os
+import sys
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -12,14 +14,34 @@ from multicast_harness import shipped
 
 
 def find_bundled_copy(path: Path) -> Path | None:
-    """Return the bundled copy of a path that does not exist, and report the substitution on stderr.
+    """Return the bundled copy of a missing path, and report the substitution when the command ends.
 
-    Return None if the path exists or has no bundled copy.
+    Return None if the path exists or has no bundled copy. Raises UsageError with ``--strict``, and for a
+    folder of scenarios in CI, where the bundled scenarios would pass in place of the user's own.
     """
     found = shipped.meant(path)
-    if found is not None:
-        click.echo(f"{path} does not exist in the current folder; using the bundled copy: {found}", err=True)
+    if found is None:
+        return None
+    problem = f"{path} does not exist in the current folder"
+    note = f"{problem}; used the bundled copy: {found}"
+    context = click.get_current_context(silent=True)
+    if context is None:
+        _print_last(note)
+        return found
+    is_suite = path.parts[0] == "scenarios" and found.is_dir()
+    if context.params.get("strict") is True or (is_suite and _is_ci()):
+        raise click.UsageError(f"{problem}; to use the bundled copy, specify its full path: {found}")
+    context.find_root().call_on_close(partial(_print_last, note))
     return found
+
+
+def _is_ci() -> bool:
+    return os.environ.get("CI", "").lower() not in {"", "0", "false"}
+
+
+def _print_last(note: str) -> None:
+    sys.stdout.flush()
+    click.echo(note, err=True)
 
 
 class InputPath(click.Path):

@@ -34,6 +34,7 @@ all_option = partial(
 )  # fmt: skip
 strict_option = partial(
     click.option, "--strict", is_flag=True,
+    is_eager=True,  # the conversion of a missing path depends on this flag
     help="Exit with code 7 if a result passes but depends on assumptions.",
 )  # fmt: skip
 output_option = partial(click.option, "-o", "--output", type=OUTPUT_FILE)

@@ -16,7 +16,13 @@ from pathlib import Path
 from multicast_harness._internal.engine.runner import plan_file
 from multicast_harness._internal.engine.runner.locks import try_lock
 from multicast_harness._internal.engine.runner.paths import relative_path
-from multicast_harness._internal.errors import HostError, Problem, ScenarioError, write_error
+from multicast_harness._internal.errors import (
+    FOLDER_OPTION,
+    Problem,
+    ScenarioError,
+    WriteError,
+    write_error,
+)
 from multicast_harness._internal.plan.types.model import Plan
 
 DEFAULT_PARENT = Path(".harness")
@@ -146,9 +152,9 @@ def claim(parent: Path, name: str, origin: str = "") -> RunFolder:
                 return RunFolder(path=path, lock=lock, origin=origin)
     except OSError as error:
         raise write_error(f"the run folder {parent}/{name}", error) from error
-    raise HostError(
+    raise WriteError(
         f"cannot create a run folder: the name {name} is already used by {_ATTEMPTS} other runs",
-        "use --folder DIR",
+        f"use {FOLDER_OPTION}",
     )
 
 

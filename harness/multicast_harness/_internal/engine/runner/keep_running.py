@@ -13,6 +13,7 @@ from multicast_harness._internal.engine.runner.retry import is_final
 from multicast_harness._internal.errors import ExitCode, HarnessError
 from multicast_harness._internal.plan.live_steps import LiveScenario
 from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.file_names import scenario_stem
 from multicast_harness._internal.scenario.loader import load
 
 
@@ -51,4 +52,4 @@ def of_run(request: RunRequest, outcome: Callable[[], Outcome]) -> PersistentLab
 
 def name_of(plan: Plan) -> str:
     """Return the default name of a plan's lab, derived from its scenario file."""
-    return addresses.as_name(plan.file.name.removesuffix(".scenario.yaml"))
+    return addresses.as_name(scenario_stem(plan.file.name))

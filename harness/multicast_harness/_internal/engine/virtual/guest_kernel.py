@@ -11,6 +11,7 @@ from __future__ import annotations
 import atexit
 import fcntl
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -30,7 +31,7 @@ from multicast_harness._internal.engine.virtual import memory
 from multicast_harness._internal.engine.virtual.cpu_affinity import pinned_to_one_cpu
 from multicast_harness._internal.engine.virtual.job import Job
 from multicast_harness._internal.engine.virtual.watchdog import KERNEL_ENVIRONMENT, Watchdog
-from multicast_harness._internal.errors import HostError, LabError
+from multicast_harness._internal.errors import HostError, LabError, WriteError
 from multicast_harness._internal.net.sockets.termination_signals import signals_blocked
 from multicast_harness._internal.plan.types.model import Plan
 
@@ -56,6 +57,7 @@ _IN_VIRTUAL_TIME = (
     # Hours of virtual time pass between labs. The kernel would spend them scanning a large conntrack table.
     "nf_conntrack.hashsize=512",
 )
+CONSOLE_LOG = "console.log"
 _LAST_LINES = 20
 _DISK_FULL_HINT = "free some disk space, or set TMPDIR to another folder"
 
@@ -180,11 +182,11 @@ class GuestKernel:
             job = Job.next_in(self._folder)
             job.write(plan, replace(options, folder=options.folder.absolute()))
         except OSError as full:
-            raise HostError(f"cannot write to {self._folder}: {full.strerror}", _DISK_FULL_HINT) from full
+            raise WriteError(f"cannot write to {self._folder}: {full.strerror}", _DISK_FULL_HINT) from full
         watchdog = None
         if options.programs is not None:
             watchdog = Watchdog(job.heartbeat, self._process.pid, options.programs.stall_limit_s)
-        return RunningJob(self, job, emit, watchdog)
+        return RunningJob(self, job, emit, watchdog, options.folder / CONSOLE_LOG)
 
     def console_tail(self) -> str:
         """Return the last lines of the kernel's console output.
@@ -193,6 +195,14 @@ class GuestKernel:
         """
         output = self._console.read_text(encoding="utf-8", errors="replace").partition("\nCPU: ")[0]
         return "\n".join(output.splitlines()[-_LAST_LINES:])
+
+    def crash_error(self, console_log: Path) -> LabError:
+        """Save the console output of a kernel that has exited, and return the error to raise."""
+        problem = "the User Mode Linux kernel exited unexpectedly"
+        with suppress(OSError):  # the error still quotes the last lines
+            shutil.copyfile(self._console, console_log)
+            problem += f" (see {console_log})"
+        return LabError(f"{problem}:\n{self.console_tail()}")
 
     def is_alive(self) -> bool:
         """Return whether the kernel is running. This also works in a fork of the process that started it."""
@@ -215,7 +225,10 @@ class GuestKernel:
 class RunningJob:
     """The host's view of a lab that a guest kernel is running."""
 
-    def __init__(self, machine: GuestKernel, job: Job, emit: Emit, watchdog: Watchdog | None) -> None:
+    def __init__(
+        self, machine: GuestKernel, job: Job, emit: Emit, watchdog: Watchdog | None, console_log: Path
+    ) -> None:
+        self._console_log = console_log
         self.folder = job.folder
         self._machine = machine
         self._job = job
@@ -236,8 +249,7 @@ class RunningJob:
             while (result := poll()) is None and not self._job.ended()[0]:
                 self._forward_records()
                 if not self._machine.is_alive():
-                    tail = self._machine.console_tail()
-                    raise LabError(f"the User Mode Linux kernel exited unexpectedly:\n{tail}")
+                    raise self._machine.crash_error(self._console_log)
                 if self._watchdog is not None:
                     self._watchdog.check()
                 time.sleep(interval_s)
@@ -259,7 +271,7 @@ class RunningJob:
         _, error = self._job.ended()
         self._job.remove()
         if isinstance(error, HostError) and error.missing.startswith(str(self.folder.parent)):
-            raise HostError(error.missing, _DISK_FULL_HINT)
+            raise WriteError(error.missing, _DISK_FULL_HINT)
         if error is not None:
             raise error
 

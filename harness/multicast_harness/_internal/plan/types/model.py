@@ -67,6 +67,7 @@ from multicast_harness._internal.plan.types.routing import PlanRoute
 from multicast_harness._internal.plan.types.state_views import StateView
 from multicast_harness._internal.plan.types.streams import ROUNDING, Cast, PlanStream
 from multicast_harness._internal.plan.types.tools import PlanTool
+from multicast_harness._internal.scenario.file_names import scenario_stem
 
 if TYPE_CHECKING:
     import networkx
@@ -275,7 +276,7 @@ class Plan:
     @property
     def name(self) -> str:
         """The name of the plan, ``file-stem::variant``."""
-        return f"{self.file.name.removesuffix('.scenario.yaml')}::{self.variant}"
+        return f"{scenario_stem(self.file.name)}::{self.variant}"
 
     @property
     def impaired_ever(self) -> Iterator[ImpairedEnd]:

@@ -8,6 +8,7 @@ from pathlib import PurePath
 
 from multicast_harness._internal.assumptions import MAX_SHOWN, Assumption, AssumptionCode, AssumptionKind
 from multicast_harness._internal.engine.runner.folder import SOURCE
+from multicast_harness._internal.scenario.file_names import SUFFIXES
 from multicast_harness._internal.scenario.profiles.loader import load, names
 
 _GENERIC_REASONS = {
@@ -54,7 +55,7 @@ def for_customer(
             topics = defaults.setdefault(assumption.parameter("profile"), {})
             topic, timeout_s = assumption.parameter("behaviour"), assumption.parameter("timeout_s")
             topics[topic] = f" ({timeout_s} s)" if timeout_s else topics.get(topic, "")
-        elif assumption.file.endswith((".scenario.yaml", ".topology.yaml", SOURCE)):
+        elif assumption.file.endswith((*SUFFIXES, ".topology.yaml", SOURCE)):
             shown.append(replace(assumption, file="", line=0))
         else:
             reason = assumption.reason if shorten is None else shorten(assumption.reason)

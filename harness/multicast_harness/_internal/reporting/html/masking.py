@@ -28,6 +28,7 @@ from multicast_harness._internal.plan.types.filters import FilterKind
 from multicast_harness._internal.plan.types.model import Plan, PlanHost
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.reporting.html.vocabulary import is_allowed, is_generic_interface
+from multicast_harness._internal.scenario.file_names import scenario_stem
 from multicast_harness._internal.scenario.profiles.loader import is_file
 
 _NAMED_SECTIONS = {"ports": "port", "storm_control": "port", "acls": "name"}
@@ -184,7 +185,7 @@ class Mask:
             case IPv4Address() | IPv6Address():
                 return ip_address(self._address(str(held)))
             case Path():
-                return Path(self.text(held.name.removesuffix(".scenario.yaml")) + ".scenario.yaml")
+                return Path(self.text(scenario_stem(held.name)) + ".scenario.yaml")
             case tuple() | list() | frozenset() | set():
                 return type(held)(map(self._data, held))
             case ByProtocol():
@@ -273,7 +274,7 @@ def _names(plan: Plan) -> Iterator[tuple[str, str]]:
     The role, such as "network" or "variant", determines the placeholder.
     """
     yield "network", plan.title
-    yield "scenario", plan.file.name.removesuffix(".scenario.yaml")
+    yield "scenario", scenario_stem(plan.file.name)
     yield "variant", plan.variant
     for host in plan.hosts:
         yield host.kind.value, host.node or host.name

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.reporting.results import Result
-from multicast_harness._internal.scenario.loader import SUFFIX
+from multicast_harness._internal.scenario.file_names import scenario_stem
 from multicast_harness._internal.workflows.sharding.messages import overwritten_failures, scenarios
 from multicast_harness._internal.workflows.sharding.partition import Shard, ShardAssignment
 from multicast_harness._internal.workflows.sharding.record import Record, RunResult, Settings
@@ -213,7 +213,7 @@ def _never_ran(name: str, shard: Shard | None, present: Set[Shard], settings: Se
     variant, _, backend = run.removesuffix("]").rpartition("[")
     options = [f"--{setting}" for setting in settings if not setting.startswith("file=")]
     result = Result(
-        name=f"{path.rpartition('/')[2].removesuffix(SUFFIX)}::{variant}",
+        name=f"{scenario_stem(path.rpartition('/')[2])}::{variant}",
         title=path,
         backend=backend,
         state="interrupted" if shard in present else "missing",

@@ -16,6 +16,7 @@ from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.plan.types.model import Origin
 from multicast_harness._internal.reporting.text.assumptions import block, counted
 from multicast_harness._internal.reporting.text.colour import Painter
+from multicast_harness._internal.scenario.file_names import scenario_stem
 from multicast_harness._internal.scenario.source import to_data
 from multicast_harness._internal.terminal import wrap_lines
 from multicast_harness._internal.text import count
@@ -39,7 +40,7 @@ class ResultTable:
     def name(self) -> str:
         """The name of the variant as it appears in reports."""
         variant = self.question.variant
-        return f"{variant.file.name.removesuffix('.scenario.yaml')}::{variant.name}"
+        return f"{scenario_stem(variant.file.name)}::{variant.name}"
 
     @property
     def expectations(self) -> tuple[Origin, ...]:

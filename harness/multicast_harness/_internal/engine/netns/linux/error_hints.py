@@ -41,6 +41,15 @@ _BY_ERRNO = {
     errno.ENOSPC: "free some disk space",
     errno.EROFS: CONTAINER,
 }
+_EXHAUSTED = frozenset({errno.ENOMEM, errno.EMFILE, errno.ENFILE, errno.ENOSPC, errno.EAGAIN})
+
+
+class SystemCallError(HostRefusedError):
+    """Raised when the kernel rejects an operation of a lab. ``needs`` is the remedy for an unknown errno."""
+
+    def __init__(self, text: str, number: int | None, needs: str = ANOTHER_KERNEL) -> None:
+        self.is_skippable = number not in _EXHAUSTED
+        super().__init__(text, hint_for_errno(number, needs))
 
 
 def hint_for_errno(number: int | None, needs: str = ANOTHER_KERNEL) -> str:
@@ -55,6 +64,4 @@ def refused(error: OSError) -> HostRefusedError:
     """Convert a failed system call to a HostRefusedError, and print its traceback to the lab's log."""
     traceback.print_exception(error)
     path = f" ({error.filename})" if error.filename else ""
-    return HostRefusedError(
-        f"a system call failed in the lab{path}: {error.strerror}", hint_for_errno(error.errno)
-    )
+    return SystemCallError(f"a system call failed in the lab{path}: {error.strerror}", error.errno)

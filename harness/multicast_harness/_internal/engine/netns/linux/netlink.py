@@ -19,9 +19,9 @@ from typing import Self
 from multicast_harness._internal.engine.netns.linux.error_hints import (
     ANOTHER_KERNEL,
     NETWORKS,
-    hint_for_errno,
+    SystemCallError,
 )
-from multicast_harness._internal.errors import HostRefusedError, LabError
+from multicast_harness._internal.errors import LabError
 
 NETLINK_ROUTE = 0
 NETLINK_NETFILTER = 12
@@ -74,7 +74,7 @@ The description is either one phrase for the whole batch, or one phrase per requ
 """
 
 
-class RefusedError(HostRefusedError):
+class RefusedError(SystemCallError):
     """Raised when the kernel rejects a netlink request with the error ``errno``.
 
     ``index`` is the position of the rejected message in its batch, or None if the kernel rejected the whole
@@ -84,7 +84,7 @@ class RefusedError(HostRefusedError):
     def __init__(self, text: str, number: int, index: int | None = None, needs: str = ANOTHER_KERNEL) -> None:
         self.errno = number
         self.index = index
-        super().__init__(text, hint_for_errno(number, needs))
+        super().__init__(text, number, needs)
 
 
 class NotificationsLostError(LabError):

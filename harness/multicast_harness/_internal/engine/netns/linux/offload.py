@@ -12,8 +12,7 @@ import fcntl
 import socket
 import struct
 
-from multicast_harness._internal.engine.netns.linux.error_hints import hint_for_errno
-from multicast_harness._internal.errors import HostRefusedError
+from multicast_harness._internal.engine.netns.linux.error_hints import SystemCallError
 
 _SIOCETHTOOL = 0x8946
 _ETHTOOL_STXCSUM = 0x17
@@ -32,4 +31,4 @@ def compute_checksums(interface: str) -> None:
             fcntl.ioctl(sock, _SIOCETHTOOL, request)
         except OSError as error:
             msg = f"cannot disable checksum offload on {interface}: {error.strerror}"
-            raise HostRefusedError(msg, hint_for_errno(error.errno)) from error
+            raise SystemCallError(msg, error.errno) from error

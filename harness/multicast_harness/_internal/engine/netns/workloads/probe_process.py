@@ -16,9 +16,9 @@ from contextlib import suppress
 from pathlib import Path
 
 from multicast_harness._internal.engine.netns.hosts.commands import find_tool
-from multicast_harness._internal.engine.netns.linux.error_hints import hint_for_errno
+from multicast_harness._internal.engine.netns.linux.error_hints import SystemCallError
 from multicast_harness._internal.engine.netns.linux.tools import PATH
-from multicast_harness._internal.errors import HostError, HostRefusedError
+from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.net.sockets.system_calls import pidfd_open, pidfd_send_signal
 
@@ -215,7 +215,7 @@ def _launch(
         )
     except OSError as error:
         msg = f"{argv[0]} could not be started: {error.strerror}"
-        raise HostRefusedError(msg, hint_for_errno(error.errno, f"reinstall {argv[0]}")) from error
+        raise SystemCallError(msg, error.errno, f"reinstall {argv[0]}") from error
 
 
 def _terminal() -> tuple[int, int]:

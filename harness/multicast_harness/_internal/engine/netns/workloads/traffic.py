@@ -25,7 +25,7 @@ from typing import Protocol
 from multicast_harness._internal.analysis.observations.membership import INTERFACE_CHANGED
 from multicast_harness._internal.analysis.observations.model import Arrived, HostDisturbance, Membership, Sent
 from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.netns.linux.error_hints import hint_for_errno
+from multicast_harness._internal.engine.netns.linux.error_hints import SystemCallError
 from multicast_harness._internal.engine.netns.linux.interfaces import find_address, interface_of
 from multicast_harness._internal.engine.netns.linux.sockets import (
     PORTLESS_HEADER,
@@ -44,7 +44,6 @@ from multicast_harness._internal.engine.netns.linux.sockets import (
 from multicast_harness._internal.engine.netns.recording.clock import Clock, to_microseconds
 from multicast_harness._internal.engine.netns.workloads.batch_receive import BatchReader
 from multicast_harness._internal.engine.netns.workloads.stream_senders import NO_ADDRESS, StreamSenders
-from multicast_harness._internal.errors import HostRefusedError
 from multicast_harness._internal.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
 from multicast_harness._internal.net.sockets.groups import InterfaceSelector
 from multicast_harness._internal.net.sockets.loop import Loop
@@ -413,7 +412,7 @@ class Traffic:
                 return errno.errorcode.get(error.errno or 0, str(error)) if joined else ""
             verb = "join" if joined else "leave"
             msg = f"{node} could not {verb} {stream.group}: {error.strerror}"
-            raise HostRefusedError(msg, hint_for_errno(error.errno)) from error
+            raise SystemCallError(msg, error.errno) from error
         if joined:
             self._joined_on[node, stream.number] = index
         return ""
