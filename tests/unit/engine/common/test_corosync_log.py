@@ -116,6 +116,20 @@ def test_log_is_parsed_into_ring_quorum_link_and_message_events():
     ]
 
 
+@pytest.mark.parametrize("logs_link_up", [True, False])
+def test_link_changes_do_not_depend_on_the_link_up_message(logs_link_up):
+    recorded = Path(__file__).parents[2] / "diagnostics/diagnosis/recorded_logs/restart/n1.txt"
+    parser = CorosyncLines(RING)
+    events = list(parser.feed("application: host a id=1"))
+    for line in recorded.read_text().splitlines():
+        if logs_link_up or not line.endswith(" is up"):
+            events += parser.feed(line)
+
+    changes = [(event.peer, event.up) for event in events if isinstance(event, LinkLogged)]
+
+    assert changes == [("c", True), ("b", True), ("c", False), ("c", True)]
+
+
 RACE = "corosync: totemsrp.c:2880: orf_token_rtr: Assertion `range < QUEUE_RTR_ITEMS_SIZE_MAX' failed."
 OTHER_ASSERTION = "corosync: totempg.c:662: totempg_deliver_fn: Assertion `assembly' failed."
 

@@ -7,6 +7,7 @@ that votequorum reports, and the messages of its test application.
 from __future__ import annotations
 
 import re
+from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import dataclass
 from ipaddress import ip_address
@@ -149,6 +150,10 @@ class CorosyncLines:
         self._group = tool.group if tool.transport.needs_multicast and not tool.broadcast else None
         self._application = OmpingParser()
         self._members: set[int] = set()
+        self._own_id: int | None = None
+        self._down_links: defaultdict[int, set[int | None]] = defaultdict(lambda: {None})
+        """The links to each node ID that are down. None stands for all links, as at the start."""
+        self._links_seen_up: defaultdict[int, set[int]] = defaultdict(set)
         self._is_reloading = False
         """Whether corosync has received a reload request, and the last reload has not failed."""
         self._is_noted = False
@@ -164,7 +169,7 @@ class CorosyncLines:
             return (StartFailed(program=program, message=self._messages.reason_of(program)),)
         if events := self._parse_reload(line):
             return events
-        event = self._parse_status(line) or self._parse_log(line)
+        event = self._parse_status(line) or self._parse_link(line) or self._parse_log(line)
         return self._application.feed(line) if event is None else (event,)
 
     def close(self) -> Iterable[ProbeEvent]:
@@ -195,7 +200,8 @@ class CorosyncLines:
         if found := _SENDING.match(line):
             return RequestSentToAll(peers=self._peers, sequence=int(found["number"]))
         if found := _HOST.match(line):
-            self._hosts[int(found["id"])] = found["name"]
+            self._own_id = int(found["id"])
+            self._hosts[self._own_id] = found["name"]
         if found := _PEERS.match(line):
             self._peers = tuple(map(ip_address, found["addresses"].split()))
         if found := _DAEMON_EXITED.match(line):
@@ -208,6 +214,28 @@ class CorosyncLines:
             return QuorumChanged(quorate=found["quorate"] == "yes", votes=votes, expected_votes=expected)
         return None
 
+    def _parse_link(self, line: str) -> LinkLogged | None:
+        found = (
+            messages.LINK_UP.search(line)
+            or messages.LINK_DOWN.search(line)
+            or messages.MTU_RESET.search(line)
+        )
+        if found is None:
+            return None
+        peer_id, link = int(found["peer"]), int(found["link"])
+        if peer_id == self._own_id or peer_id not in self._hosts:
+            return None
+        down, seen_up = self._down_links[peer_id], self._links_seen_up[peer_id]
+        if found.re is messages.MTU_RESET and not messages.is_link_recovery(link, down=down, seen_up=seen_up):
+            return None
+        is_up = found.re is not messages.LINK_DOWN
+        if is_up:
+            down -= {link, None}
+            seen_up.add(link)
+        else:
+            down.add(link)
+        return LinkLogged(peer=self._hosts[peer_id], link=link, up=is_up)
+
     def _parse_log(self, line: str) -> Event | None:
         if found := messages.MEMBERSHIP.search(line):
             self._members -= set(map(int, (found["left"] or "").split()))
@@ -218,9 +246,6 @@ class CorosyncLines:
             return RingLogged(ring=found["ring"], members=members)
         if self._may_race and _RACE.search(line):
             return _StartAborted()
-        found = messages.LINK_UP.search(line) or messages.LINK_DOWN.search(line)
-        if found and (peer := self._hosts.get(int(found["peer"]))):
-            return LinkLogged(peer=peer, link=int(found["link"]), up=found.re is messages.LINK_UP)
         if found := messages.DATA_MTU.search(line):
             return MtuLogged(size=int(found["size"]))
         if self._group is not None and messages.INTERFACE_UP.search(line):

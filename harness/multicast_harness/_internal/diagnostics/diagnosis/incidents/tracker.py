@@ -20,6 +20,7 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds im
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import LogEvent
 from multicast_harness._internal.diagnostics.diagnosis.incidents.merge import MergedLogs
 from multicast_harness._internal.diagnostics.diagnosis.incidents.types import LinkOutage, NodeState
+from multicast_harness._internal.site.corosync_messages import is_link_recovery
 
 K = EventKind
 HOST_RESET = "the host restarted without a shutdown"
@@ -332,14 +333,8 @@ class Tracker:
         self._close(closed, self._keep(event, planned=is_planned))
 
     def _mtu_reset(self, event: LogEvent, node: _Node) -> None:
-        """Treat an MTU reset as the recovery of a link that is not up.
-
-        Since kronosnet 1.27, received data can bring up a link without the message "is up". The reset is
-        always logged, but it also follows that message, and occurs when a working link is disabled.
-        """
-        waiting = node.outages.get(event.peer, {})
-        is_further_link = event.link not in node.connected.get(event.peer, {event.link})
-        if event.link in waiting or None in waiting or is_further_link:
+        down, seen_up = node.outages.get(event.peer, {}), node.connected.get(event.peer, {})
+        if is_link_recovery(event.link, down=down, seen_up=seen_up):
             self._link_up(replace(event, kind=K.LINK_UP), node)
 
     def _close(self, outages: Sequence[TrackedOutage], index: int) -> None:

@@ -39,7 +39,7 @@ _LINKS = (
         r"Marking (?:seqid \d+ )?ringid (?P<link>\d) .*FAULTY",
     ),
     *rule(K.LINK_UP, rf"\w+: {shared.LINK_UP.pattern}", r"Automatically recovered ring (?P<link>\d)"),
-    *rule(K.MTU_RESET, r"link: Resetting MTU for link (?P<link>\d) because host (?P<peer>\d{1,10}) joined"),
+    *rule(K.MTU_RESET, shared.MTU_RESET.pattern),
     *rule(K.LINK_CONFIGURED, r"Configured link number (?P<link>\d)(?!: local addr: (?:127\.|::1,))"),
     *rule(K.NO_LINKS, r"host: host: (?P<peer>\d{1,10}) has (?:no|0) active links"),
     *rule(
