@@ -84,6 +84,30 @@ def test_results_and_the_report_of_a_failure(project):
     project.runpytest(*arguments).assert_outcomes(failed=1)
 
 
+CAUGHT_EXIT = """
+import pytest
+from multicast_harness import LabFailure
+
+@pytest.mark.mcast_lab("two.scenario.yaml")
+@pytest.mark.parametrize("cleans_up", [False, True])
+def test_caught(mcast_lab, cleans_up):
+    app = mcast_lab.nodes["n1"].start("sh", "-c", "exit 3")
+    with pytest.raises(LabFailure):
+        mcast_lab.sleep(20)
+    if cleans_up:
+        app.stop()
+"""
+
+
+@pytest.mark.lab
+@pytest.mark.usefixtures("real_time_labs")
+def test_unexpected_exit_fails_the_test_once_even_if_it_was_caught(project):
+    (project.path / "sub/test_own.py").write_text(CAUGHT_EXIT)
+    result = project.runpytest("--harness-backend=netns")
+    result.assert_outcomes(failed=2)
+    assert "sh on n1 exited unexpectedly" in result.stdout.str()
+
+
 @pytest.mark.slow
 def test_the_model_backend_skips_the_tests(project):
     result = project.runpytest("--harness-backend=model", "-k", "seeds", "-rs")

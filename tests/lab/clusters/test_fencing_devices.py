@@ -98,6 +98,7 @@ def test_unexpected_reset_fails_the_test(lab):
     lab.do(pause="n2")
     with pytest.raises(LabFailure, match="reset"):
         lab.sleep(10)
+    lab._session.dismiss_failures()
 
 
 def test_crash_step_stops_the_watchdog(lab):

@@ -5,6 +5,7 @@ import signal
 import sys
 import tempfile
 import time
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -96,7 +97,7 @@ def test_unfinished_lines_are_matched_and_continued(opened):
 
 
 def test_problems_with_programs_fail_the_test(opened):
-    with opened("netns", output_limit=10_000) as lab:
+    with pytest.raises(LabFailure, match=r"status 3\nyes on n1"), opened("netns", output_limit=10_000) as lab:
         node = lab.nodes["n1"]
         with pytest.raises(ProgramStartError, match=r"cannot start missing on n1: .*No such file"):
             node.start("./missing")
@@ -111,6 +112,40 @@ def test_problems_with_programs_fail_the_test(opened):
             lab.do(link_down="n9")
     with pytest.raises(LabError, match="the lab has ended"):
         lab.sleep(1)
+
+
+@pytest.mark.parametrize("backend", ["netns", "virtual"])
+def test_never_prints_checks_earlier_and_later_output_of_a_running_program(opened, backend):
+    with opened(backend) as lab:
+        script = "trap 'sleep 0.1; echo leader' USR1; echo follower; while :; do sleep 30 & wait; done"
+        app = lab.nodes["n1"].start("sh", "-c", script)
+        app.wait_for("follower", within=WAIT_S)
+        lab.sleep(0.01)
+        app.never_prints("follower|leader", within=0.1, since=lab.now)
+        with pytest.raises(LabFailure, match='printed "follower"'):
+            app.never_prints("follower", within=0)
+        with pytest.raises(ValueError, match="since"):
+            app.never_prints("follower", within=0, since=1000)
+        app.signal(signal.SIGUSR1)
+        with pytest.raises(LabFailure, match='printed "leader"'):
+            app.never_prints("leader", within=WAIT_S)
+        app.kill()
+        app.never_prints("panic", within=0)
+        with pytest.raises(LabFailure, match="SIGKILL"):
+            app.never_prints("panic", within=0.1)
+
+
+@pytest.mark.parametrize("backend", ["netns", "virtual"])
+def test_call_from_another_thread_is_rejected_only_during_another_call(opened, backend):
+    with opened(backend) as lab, ThreadPoolExecutor() as pool:
+        node = lab.nodes["n1"]
+        errors = []
+        lab._session.timers.append((0, lambda: errors.append(pool.submit(node.run, "true").exception())))
+        lab.sleep(0.01)
+        (error,) = errors
+        assert isinstance(error, LabError)
+        assert "another thread" in str(error)
+        assert pool.submit(node.run, "hostname").result().stdout == "n1\n"
 
 
 def test_a_crash_kills_daemons_and_the_run_folder_has_the_steps_but_no_secrets(opened):
@@ -172,7 +207,7 @@ def test_a_failure_shows_the_output_the_tables_and_the_cause(tmp_path, monkeypat
 
 
 def test_the_watchdog_names_a_program_that_stalls_virtual_time(opened):
-    with opened("virtual") as lab:
+    with pytest.raises(LabFailure, match="sh on n2 stalled"), opened("virtual") as lab:
         lab.nodes["n1"].start("sleep", "100")
         lab.nodes["n2"].start("sh", "-c", "sleep 1; while :; do :; done")
         lab.sleep(0.5)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Callable, Generator, Iterator
-from contextlib import AbstractContextManager, ExitStack, contextmanager, suppress
+from contextlib import AbstractContextManager, ExitStack, contextmanager
 from dataclasses import dataclass
 from itertools import product
 from pathlib import Path
@@ -16,7 +16,7 @@ from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.common.programs import DATE_VARIABLE
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.paths import relative_path
-from multicast_harness._internal.errors import ArgumentError, HarnessError, HostError, ScenarioError
+from multicast_harness._internal.errors import ArgumentError, HostError, ScenarioError
 from multicast_harness._internal.pytest_plugin.lab_results import (
     attach,
     folder_name,
@@ -208,9 +208,8 @@ class _LabPlugin:
                 setattr(report, ASSUMPTIONS, [assumption.as_data() for assumption in assumptions])
         if lab is None or call.when == "teardown":
             return report
-        if call.excinfo is not None:
-            with suppress(AssertionError, HarnessError):  # avoid a second failure; the report lists exits
-                lab.check()
+        if call.excinfo is not None and not call.excinfo.errisinstance(pytest.skip.Exception):
+            lab._session.dismiss_failures()  # avoid a second failure in the teardown; the report lists exits
         if report.failed and hasattr(report.longrepr, "addsection"):
             state = f"{lab.describe()}\nreplay: {_replay(item, lab)}"
             report.longrepr.addsection(FIXTURE, state)  # type: ignore[union-attr]

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import math
+import re
 import signal
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field
@@ -75,6 +77,17 @@ class ProgramLog:
     def latest(self, program: str, host: str) -> Execution:
         """Return the most recent execution of a program on a node. Raises KeyError if there is none."""
         return self._latest[program, host]
+
+
+def find_output(
+    executions: Sequence[Execution], pattern: str, from_s: float, until_s: float = math.inf
+) -> Iterator[ProgramOutput]:
+    """Yield the output in a time window that contains a match of a regular expression."""
+    compiled = re.compile(pattern)
+    for execution in executions:
+        for line in execution.output:
+            if from_s <= line.at_s <= until_s and compiled.search(line.text):
+                yield line
 
 
 def describe_activity(

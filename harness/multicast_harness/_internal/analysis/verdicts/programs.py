@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import re
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from itertools import islice
@@ -18,6 +17,7 @@ from multicast_harness._internal.analysis.observations.phrases import format_tim
 from multicast_harness._internal.analysis.observations.program_log import (
     Execution,
     describe_activity,
+    find_output,
     format_output,
     format_status,
 )
@@ -124,9 +124,7 @@ def _executions(history: History, program: str, host: str) -> list[Execution]:
 
 
 def _matches(expectation: ExpectProgram, runs: list[Execution], until_s: float) -> Iterator[ProgramOutput]:
-    pattern = re.compile(expectation.pattern)
-    lines = (line for run in runs for line in run.output if expectation.from_s <= line.at_s <= until_s)
-    return (line for line in lines if pattern.search(line.text))
+    return find_output(runs, expectation.pattern, expectation.from_s, until_s)
 
 
 def _quoted(line: ProgramOutput) -> str:

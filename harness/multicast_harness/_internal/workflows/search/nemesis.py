@@ -177,7 +177,7 @@ class Nemesis:
         finally:
             if session.stall is not None:
                 raise session.stall from None
-        session.raise_problems(again=True)
+        session.check()
         if not self.is_finished:
             raise ArgumentError("invariant", "the invariant returned before the faults; call nemesis.run")
 

@@ -25,7 +25,6 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.engine.common.environment import variables_named_by
 from multicast_harness._internal.engine.common.programs import (
     OUTPUT_LIMIT,
-    Flush,
     StartProgram,
     default_settings,
 )
@@ -33,7 +32,7 @@ from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.captures import parse_port, resolve_ports
 from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT, TESTS_FOLDER, claim, name_of
 from multicast_harness._internal.engine.runner.limit_locations import check_supported
-from multicast_harness._internal.errors import HarnessError, HostError, Problem, ScenarioError
+from multicast_harness._internal.errors import HarnessError, HostError, LabError, Problem, ScenarioError
 from multicast_harness._internal.name_matching import resolve_name
 from multicast_harness._internal.plan.live_steps import LiveScenario, all_link_ends
 from multicast_harness._internal.plan.types.model import ExpectProgram, Origin, PlanHost
@@ -273,18 +272,19 @@ class Lab:
         return History(self._session.records, plan).switches.tables_at(name, at_s, protocol)
 
     def check(self) -> None:
-        """Raise LabFailure if a program has exited unexpectedly. This check also runs after every test."""
+        """Raise LabFailure if a program has exited unexpectedly or has stalled virtual time.
+
+        This check also runs after every test, and includes the failures that the test has caught.
+        """
         __tracebackhide__ = True
-        if self._session.is_usable:
-            self._session.request(Flush())
-        self._session.raise_problems()
+        self._session.check()
 
     def describe(self) -> str:
         """Return the programs' last output, the steps so far and the switch tables, as text."""
         from multicast_harness._internal.workflows.testing.state import describe_state  # noqa: PLC0415  only for failures
 
-        if self._session.is_usable:
-            self._session.request(Flush())
+        with suppress(LabError):  # the records so far still describe a lab that is broken or in use
+            self._session.flush()
         state = describe_state(self._session.current_plan, self._session.records, self._session.first_fault_s)
         return "\n".join((*state, f"run folder: {self.folder}"))
 

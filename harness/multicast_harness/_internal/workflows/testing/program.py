@@ -5,10 +5,16 @@ from __future__ import annotations
 import re
 import signal
 from dataclasses import dataclass, replace
+from itertools import chain
 
 from multicast_harness._internal.analysis.observations.model import ProgramOutput
-from multicast_harness._internal.analysis.observations.program_log import Execution, format_status
-from multicast_harness._internal.engine.common.programs import Advance, Flush, SignalProgram, StartProgram
+from multicast_harness._internal.analysis.observations.program_log import (
+    Execution,
+    find_output,
+    format_output,
+    format_status,
+)
+from multicast_harness._internal.engine.common.programs import Advance, SignalProgram, StartProgram
 from multicast_harness._internal.workflows.testing.session import LabFailure, Session
 
 
@@ -28,8 +34,8 @@ class Program:
         self.node = execution.started.host
         self._session = session
         self._execution = execution
-        self._earlier_lines: list[ProgramOutput] = []
-        """The output before the last restart."""
+        self._executions = [execution]
+        """All executions of the program, which a fault schedule can restart."""
         self._next_line = 0
         self._next_column = 0
         """The offset at which the search resumes in a partial line that has already matched."""
@@ -74,8 +80,8 @@ class Program:
         if self._next_column:  # the lab matches whole lines, so it must stop at every line
             wake_up = replace(wake_up, pattern="")
         self._session.advance(within, lambda: find() or self._execution.exited is not None, wake_up)
-        if not find() and self._session.is_usable:
-            self._session.request(Flush())
+        if not find():
+            self._session.flush()
         if not find():
             self._session.raise_problems()
             raise LabFailure(self._describe_missing(pattern, within))
@@ -83,12 +89,39 @@ class Program:
         self._next_line, self._next_column = (index, len(line.text)) if line.partial else (index + 1, 0)
         return OutputLine(at=line.at_s, text=line.text)
 
+    def never_prints(self, pattern: str, *, within: float, since: float = 0) -> None:
+        """Run the lab for ``within`` seconds, and check that no line matches a regular expression.
+
+        The check includes earlier output from the time ``since``. Raises LabFailure at the first match. It is
+        also raised if the program could not have printed the line, because it had exited before ``since``,
+        or has exited with a status other than 0 although ``within`` is positive.
+        """
+        __tracebackhide__ = True
+
+        def find() -> ProgramOutput | None:
+            return next(find_output(self._executions, pattern, since), None)
+
+        wake_up = Advance(duration_s=0, program=self.name, host=self.node, pattern=pattern)
+        self._session.advance(within, lambda: find() is not None, wake_up)
+        self._session.flush()
+        if (line := find()) is not None:
+            text = format_output(line.text)
+            raise LabFailure(f'{self} printed "{text}" at {line.at_s:.3f} s, which matches {pattern!r}')
+        self._session.raise_problems()
+        if not since <= self._session.at_s:
+            raise ValueError(f"since={since!r} is after the end of the check; specify an earlier time")
+        exited = self._execution.exited
+        if exited is not None and (exited.at_s <= since or (within > 0 and exited.status != 0)):
+            raise LabFailure(
+                f"{self} exited with {format_status(exited.status)} at {exited.at_s:.3f} s, "
+                f"so it did not run for the whole check of {pattern!r}"
+            )
+
     def lines(self, pattern: str = "", *, since: float = 0) -> list[OutputLine]:
         """Return the lines printed at or after ``since`` that contain a match of a regular expression."""
-        if self._session.is_usable:
-            self._session.request(Flush())
+        self._session.flush()
         compiled = re.compile(pattern)
-        lines = (*self._earlier_lines, *self._execution.lines)
+        lines = chain.from_iterable(execution.lines for execution in self._executions)
         found = (line for line in lines if line.at_s >= since and compiled.search(line.text))
         return [OutputLine(at=line.at_s, text=line.text) for line in found]
 
@@ -140,8 +173,8 @@ class Program:
         __tracebackhide__ = True
         self.wait(within=10)
         self._session.request(replace(request, files={}, private=()))
-        self._earlier_lines += self._execution.lines
         self._execution = self._session.programs.latest(self.name, self.node)
+        self._executions.append(self._execution)
         self._next_line = self._next_column = 0
 
     def _describe_missing(self, pattern: str, within: float) -> str:

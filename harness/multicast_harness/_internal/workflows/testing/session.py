@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import math
+import threading
 import time
 import warnings
-from collections.abc import Callable, Sequence
-from contextlib import ExitStack
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
 
 from multicast_harness._internal.analysis.observations.model import (
@@ -20,6 +21,7 @@ from multicast_harness._internal.analysis.observations.record import Recorder
 from multicast_harness._internal.engine.common.base import Backend, Options, is_cpu_bound
 from multicast_harness._internal.engine.common.programs import (
     Advance,
+    Flush,
     FollowPlan,
     ProgramSettings,
     Request,
@@ -32,7 +34,7 @@ from multicast_harness._internal.engine.runner.folder import RunFolder
 from multicast_harness._internal.engine.runner.recorder import RunMonitor
 from multicast_harness._internal.engine.runner.session import _save_plan_and_scenario
 from multicast_harness._internal.engine.runner.transcripts import Transcripts
-from multicast_harness._internal.errors import LabError
+from multicast_harness._internal.errors import HarnessError, LabError
 from multicast_harness._internal.files import write_atomically
 from multicast_harness._internal.plan.live_steps import LiveScenario, with_relays_on_demand
 from multicast_harness._internal.plan.types.model import Plan
@@ -78,7 +80,10 @@ class Session:
         """The time of the first fault, if the lab runs a fault schedule."""
         self._scenario = scenario
         self._problems: list[Execution] = []
-        self._reported: list[Execution] = []
+        """The unexpected exits for which no exception has been raised yet."""
+        self._failures: list[str] = []
+        """The exits and stalls that have been raised. They fail the test even if it has caught them."""
+        self._lock = threading.RLock()
         with ExitStack() as stack:
             stack.callback(folder.release)
             recorder = stack.enter_context(Recorder(folder.records))
@@ -128,27 +133,37 @@ class Session:
     def request(self, request: Request | None) -> object:
         """Send a request to the lab, wait until it has been executed, and return its result, if any."""
         __tracebackhide__ = True
-        if request is not None and not self.is_usable:
-            raise LabError("the lab has ended, so it cannot be used any more")
-        self.is_usable = False
-        try:
-            reply = self._connection.exchange(request)
-        except TimeStalledError as stalled:
-            self.stall = stalled
-            raise LabFailure(str(stalled)) from None
-        self.is_usable = True
-        self.at_s = reply.at_s
+        with self._exclusive():
+            if request is not None and not self.is_usable:
+                raise LabError("the lab has ended, so it cannot be used any more")
+            self.is_usable = False
+            try:
+                reply = self._connection.exchange(request)
+            except TimeStalledError as stalled:
+                self.stall = stalled
+                self._failures.append(str(stalled))
+                raise LabFailure(str(stalled)) from None
+            self.is_usable = True
+            self.at_s = reply.at_s
         if reply.error is not None:
             raise reply.error
         return reply.value
+
+    def flush(self) -> None:
+        """Fetch the programs' latest output and exits, unless the lab has ended."""
+        __tracebackhide__ = True
+        with self._exclusive():
+            if self.is_usable:
+                self.request(Flush())
 
     def now(self) -> float:
         """Return the lab's current time.
 
         A real-time lab is queried first, because its clock keeps running between requests.
         """
-        if self.is_usable and not is_cpu_bound(self.backend):
-            self.request(Advance(duration_s=0))
+        with self._exclusive():
+            if self.is_usable and not is_cpu_bound(self.backend):
+                self.request(Advance(duration_s=0))
         return self.at_s
 
     def advance(self, duration_s: float, is_done: Callable[[], bool], wake_up: Advance | None = None) -> bool:
@@ -160,18 +175,19 @@ class Session:
         __tracebackhide__ = True
         if not 0 <= duration_s < math.inf:
             raise ValueError(f"invalid duration {duration_s!r}; specify a finite number of seconds")
-        end_s = self.now() + duration_s
-        while not is_done():
-            self.raise_problems()
-            timer_s = self.timers[0][0] if self.timers else math.inf
-            if self.at_s >= timer_s:
-                _, callback = self.timers.pop(0)
-                callback()
-            elif self.at_s >= end_s:
-                return False
-            else:
-                step_s = min(end_s, timer_s) - self.at_s
-                self.request(replace(wake_up or Advance(duration_s=0), duration_s=step_s))
+        with self._exclusive():
+            end_s = self.now() + duration_s
+            while not is_done():
+                self.raise_problems()
+                timer_s = self.timers[0][0] if self.timers else math.inf
+                if self.at_s >= timer_s:
+                    _, callback = self.timers.pop(0)
+                    callback()
+                elif self.at_s >= end_s:
+                    return False
+                else:
+                    step_s = min(end_s, timer_s) - self.at_s
+                    self.request(replace(wake_up or Advance(duration_s=0), duration_s=step_s))
         return True
 
     def apply(self, steps: Sequence[str]) -> None:
@@ -179,14 +195,15 @@ class Session:
         from multicast_harness._internal.engine.netns.persistent.live_limits import check_live_plan  # noqa: PLC0415  needs Linux
 
         __tracebackhide__ = True
-        at_s = math.ceil(self.now() * 1000) / 1000  # the precision of the timeline
-        scenario = self._scenario.with_steps(steps, at_s, self.plan)
-        plan = replace(scenario.plan(), speed=1.0, seed=self._built.seed)
-        check_live_plan(
-            self._built, plan, "open the lab with delays=True", virtual_time=is_cpu_bound(self.backend)
-        )
-        self._scenario, self.plan = scenario, plan  # the lab counts a step even if its command fails
-        self.request(FollowPlan(plan=plan, at_s=at_s))
+        with self._exclusive():
+            at_s = math.ceil(self.now() * 1000) / 1000  # the precision of the timeline
+            scenario = self._scenario.with_steps(steps, at_s, self.plan)
+            plan = replace(scenario.plan(), speed=1.0, seed=self._built.seed)
+            check_live_plan(
+                self._built, plan, "open the lab with delays=True", virtual_time=is_cpu_bound(self.backend)
+            )
+            self._scenario, self.plan = scenario, plan  # the lab counts a step even if its command fails
+            self.request(FollowPlan(plan=plan, at_s=at_s))
         own = {step.where.file for step in scenario.steps[-len(steps) :]}
         for warning in plan.warnings:
             if warning.file in own:
@@ -195,21 +212,56 @@ class Session:
     def excuse(self, execution: Execution) -> None:
         """Mark a program's exit as expected, because the test has waited for it.
 
-        A program that was killed for exceeding the output limit is still reported.
+        An exit that has already been raised remains a failure, and so does exceeding the output limit.
         """
         if execution.exited is not None and not execution.exited.exceeded_limit:
             self._problems = [other for other in self._problems if other is not execution]
-            self._reported = [other for other in self._reported if other is not execution]
 
-    def raise_problems(self, *, again: bool = False) -> None:
-        """Raise LabFailure for the unexpected exits. Each exit is reported once, unless ``again`` is true."""
+    def raise_problems(self) -> None:
+        """Raise LabFailure for the unexpected exits that have not been raised yet."""
         __tracebackhide__ = True
-        new, self._problems = self._problems, []
-        self._reported += new
-        problems = self._reported if again else new
-        exits = [execution.exited for execution in problems if execution.exited is not None]
-        if exits:
-            raise LabFailure("\n".join(dict.fromkeys(map(_describe_exit, exits))))
+        if messages := self._take_problems():
+            raise LabFailure("\n".join(dict.fromkeys(messages)))
+
+    def check(self) -> None:
+        """Raise LabFailure for all unexpected exits and stalls so far, including those raised earlier."""
+        __tracebackhide__ = True
+        self.flush()
+        self._take_problems()
+        if self._failures:
+            raise LabFailure("\n".join(dict.fromkeys(self._failures)))
+
+    def dismiss_failures(self) -> None:
+        """Forget the exits and stalls so far, because the test has already failed."""
+        with suppress(LabFailure, HarnessError):
+            self.flush()
+        self._problems.clear()
+        self._failures.clear()
+
+    def _take_problems(self) -> list[str]:
+        """Record the new unexpected exits as failures, and return their messages."""
+        messages = [_describe_exit(run.exited) for run in self._problems if run.exited is not None]
+        self._problems.clear()
+        self._failures += messages
+        return messages
+
+    @contextmanager
+    def _exclusive(self) -> Iterator[None]:
+        """Reject calls from other threads during the block.
+
+        Queueing them would run commands in sequence that the test means to overlap, in an order that a seed
+        cannot reproduce.
+        """
+        __tracebackhide__ = True
+        if not self._lock.acquire(blocking=False):
+            raise LabError(
+                "another thread is using the lab, which takes one call at a time; to run commands "
+                "concurrently, call start(..., may_exit=True) for each command and then wait()"
+            )
+        try:
+            yield
+        finally:
+            self._lock.release()
 
     def _record(self, record: Record) -> None:
         self._monitor.emit(record)
