@@ -223,11 +223,14 @@ class CorosyncLines:
         if found is None:
             return None
         peer_id, link = int(found["peer"]), int(found["link"])
-        if peer_id == self._own_id or peer_id not in self._hosts:
+        if peer_id not in self._hosts:
             return None
         down, seen_up = self._down_links[peer_id], self._links_seen_up[peer_id]
-        if found.re is messages.MTU_RESET and not messages.is_link_recovery(link, down=down, seen_up=seen_up):
-            return None
+        if found.re is messages.MTU_RESET:
+            # Corosync resets its loopback link at the start, possibly before the script prints the node's ID.
+            is_loopback = self._own_id in {None, peer_id}
+            if is_loopback or not messages.is_link_recovery(link, down=down, seen_up=seen_up):
+                return None
         is_up = found.re is not messages.LINK_DOWN
         if is_up:
             down -= {link, None}
