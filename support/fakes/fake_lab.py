@@ -72,7 +72,7 @@ class FakeBackend:
             self._note(options.folder, "torn down\n")
 
     def _walk(self, plan: Plan, options: Options, emit: Emit, began_s: float) -> None:
-        first = "-alone" not in options.folder.name and not isinstance(self, InVirtualTime)
+        first = "-retry" not in options.folder.name and not isinstance(self, InVirtualTime)
         late = (first and plan.variant == "late") or plan.variant == "restless"
         dropped = first and plan.variant == "uncertain" and not self.virtual
         if late:

@@ -293,7 +293,7 @@ def test_run_invalidated_by_host_load_is_retried(pytester: pytest.Pytester, scen
     result.stdout.fnmatch_lines(
         ["a.scenario.yaml::late[[]fake]: retried at speed 25 with no other labs running, because *"]
     )
-    assert runs(pytester) == ["a-late-fake-1", "a-late-fake-1-alone"]
+    assert runs(pytester) == ["a-late-fake-1", "a-late-fake-1-retry"]
 
 
 @pytest.mark.slow

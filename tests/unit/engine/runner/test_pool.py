@@ -295,7 +295,7 @@ def test_run_invalidated_on_every_attempt_is_inconclusive(
     assert outcome.status is Status.INCONCLUSIVE
     assert outcome.exit_code is ExitCode.FAILED
     assert outcome.folder is not None
-    assert outcome.folder.name == "small-restless-fake-7-alone-2"
+    assert outcome.folder.name == "small-restless-fake-7-retry-2"
     assert outcome.remarks[0].startswith("retried 2 times at speed 6.25 with no other labs running, because")
     assert [event.alone for event in seen if isinstance(event, Queued)] == [False, True, True]
 

@@ -145,7 +145,7 @@ def test_some_requests_are_retried_on_original_backend(
     repeated = plan_retry(request, spoilt)
 
     assert repeated is not None
-    assert (repeated.backend, repeated.suffix) == (request.backend, "-alone")
+    assert (repeated.backend, repeated.suffix) == (request.backend, "-retry")
     assert not is_final(request, spoilt)
 
 

@@ -23,7 +23,7 @@ def find_bundled_copy(path: Path) -> Path | None:
     if found is None:
         return None
     problem = f"{path} does not exist in the current folder"
-    note = f"{problem}; used the bundled copy: {found}"
+    note = f"{problem}; using the bundled copy: {found}"
     context = click.get_current_context(silent=True)
     if context is None:
         _print_last(note)

@@ -29,6 +29,7 @@ from multicast_harness._internal.engine.netns.network.address_moves import move_
 from multicast_harness._internal.engine.netns.network.devices import Devices
 from multicast_harness._internal.engine.netns.persistent.live_traffic import Deliveries
 from multicast_harness._internal.engine.netns.recording.clock import Clock, to_microseconds
+from multicast_harness._internal.engine.netns.recording.stalls import StallMonitor
 from multicast_harness._internal.engine.netns.state_files import record_host_states
 from multicast_harness._internal.engine.netns.workloads.bulk import BulkFlow
 from multicast_harness._internal.engine.netns.workloads.capture import Capture
@@ -41,6 +42,7 @@ from multicast_harness._internal.engine.netns.workloads.traffic import Traffic
 from multicast_harness._internal.errors import HarnessError, LabError
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.model import Action, Plan
+from multicast_harness._internal.plan.workloads.real_programs import runs_real_programs
 
 if TYPE_CHECKING:
     from multicast_harness._internal.engine.common.programs import Controller
@@ -104,14 +106,19 @@ class Lab:
         devices.on_reset = self._reopen_sockets
         devices.runs_programs |= bool(plan.programs or options.controller or options.keep)
         self._joining = InitialJoins(plan, devices, self._traffic, self._loop, self._clock, emit)
-        self._tools = Probes(plan, self._loop, self._clock, emit, devices)
+        self._stalls = StallMonitor(self._loop, self._clock, emit)
+        self._tools = Probes(plan, self._loop, self._clock, self._stalls.screen, devices)
         self._ears = QuerySniffers(plan, self._loop, self._clock, emit, devices.enter_host)
         self._marks = ClusterMarks(plan, devices.enter_host)
         self._bulk: list[BulkFlow] = []
         self._timeline = Timeline(plan, devices, self._traffic, emit, partial(move_address, plan, devices))
         self._programs: ScheduledPrograms | None = None
         self._fencing: FencingDevices | None = None
-        self._followers: list[Callable[[Action], None]] = [self._traffic.follow, self._tools.follow]
+        self._followers: list[Callable[[Action], None]] = [
+            self._traffic.follow,
+            self._tools.follow,
+            self._stalls.follow,
+        ]
         """The functions that apply each executed action to the streams, programs and fencing devices."""
 
     def __enter__(self) -> Self:
@@ -166,6 +173,7 @@ class Lab:
         """
         self._phase("settle")
         self._stack.enter_context(raised_priority(self._devices.programs()))
+        self._stalls.watch_processors(self._options.stall_log)
         began_s = self._loop.now()
         carriers = self._plan.carriers
         if carriers:  # the overlay must exist before any querier starts on it
@@ -203,6 +211,8 @@ class Lab:
         self._tools.start()
         if self._programs is not None:
             self._programs.start()
+        if runs_real_programs(self._plan) or self._devices.programs():
+            self._stalls.watch_programs(self._devices.namespaces, self._has_paused_program)
         # Timers that became due during the set-up fire first. Their delay does not concern any step.
         self._loop.call_at(self._clock.real(0.0), self._report_lateness)
         for action in self._plan.actions:
@@ -222,6 +232,7 @@ class Lab:
             connections.finish()
         self._devices.catch_up()
         self._drain_frames()
+        self._stalls.finish()
         self._report_queues(math.inf)
         record_host_states(self._plan, self._options, self._devices.enter_host)
 
@@ -250,7 +261,8 @@ class Lab:
         )
         self._stack.callback(lockstep.close)
         self._followers.append(lockstep.follow)
-        lockstep.serve(controller)
+        self._stalls.watch_programs(self._devices.namespaces, lockstep.has_paused_program)
+        lockstep.serve(controller, on_flush=self._report_delays)
 
     def hold(self) -> None:
         """Keep the lab running and serve user commands until a user interrupts the lab."""
@@ -280,6 +292,9 @@ class Lab:
 
     def _act(self, action: Action) -> None:
         self._execute_step(action, late_s=max(0.0, self._clock.now() - action.at_s))
+
+    def _has_paused_program(self, host: str) -> bool:
+        return self._programs is not None and self._programs.has_paused_program(host)
 
     def _executor_for(self, plan: Plan) -> Callable[[Action], None]:
         move = partial(move_address, plan, self._devices)
@@ -396,6 +411,11 @@ class Lab:
         if drops > self._backlog_drops:
             lost, self._backlog_drops = drops - self._backlog_drops, drops
             self._emit(HostDisturbance(at_s=self._clock.now(), what="backlog", count=lost))
+        self._stalls.report_processors()
+        self._report_lateness()
+
+    def _report_delays(self) -> None:
+        self._stalls.flush()
         self._report_lateness()
 
     def _report_lateness(self) -> None:

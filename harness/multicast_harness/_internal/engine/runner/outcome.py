@@ -55,6 +55,8 @@ class Outcome:
     """The wall-clock time for which the test host or the lab's process was suspended during the run."""
     fault: str = ""
     """A description of a crash, an unexpected exit or forbidden output, which a retry must not cancel."""
+    is_pass_doubtful: bool = False
+    """Whether a stall of the test host can have produced an expected symptom, or shortened a fault."""
     is_timed_out: bool = False
     """Whether the lab was stopped because it exceeded its time limit. ``error`` is then set."""
     retries: int = 0

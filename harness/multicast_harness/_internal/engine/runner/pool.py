@@ -12,7 +12,7 @@ import time
 from dataclasses import dataclass, replace
 from functools import partial
 
-from multicast_harness._internal.engine.common.priority import can_raise_priority
+from multicast_harness._internal.engine.common.processor_watch import ProcessorWatch
 from multicast_harness._internal.engine.netns.external.survey import CONVERGENCE_S
 from multicast_harness._internal.engine.runner import load
 from multicast_harness._internal.engine.runner.attempts import link_attempts
@@ -28,18 +28,22 @@ from multicast_harness._internal.engine.runner.events import (
 )
 from multicast_harness._internal.engine.runner.folder import RunFolder
 from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.pace import Pace
 from multicast_harness._internal.engine.runner.real_switch import with_listening_time
-from multicast_harness._internal.engine.runner.recorder import HOLD_PHASE, runs_real_programs
+from multicast_harness._internal.engine.runner.recorder import HOLD_PHASE
 from multicast_harness._internal.engine.runner.retry import (
     MIN_SUSPENSION_S,
     explain_no_retry,
     plan_retry,
     remark,
+    with_stall_assumption,
 )
 from multicast_harness._internal.engine.runner.session import JUDGE_PHASE, RunRequest, preload, prepare_run
 from multicast_harness._internal.engine.runner.workers import Worker, check_host, lab_of
 from multicast_harness._internal.errors import HarnessError, HostError, LabError
+from multicast_harness._internal.net.sockets.system_calls import memfd_create
 from multicast_harness._internal.net.sockets.termination_signals import signals_blocked
+from multicast_harness._internal.plan.workloads.real_programs import runs_real_programs
 
 GRACE_S = 60.0
 """Time allowed for building and tearing down a lab, in addition to the scenario's duration."""
@@ -108,7 +112,8 @@ class Pool:
         self._running: dict[str, _Running] = {}
         self._finished: dict[str, Outcome] = {}
         self._selector = selectors.DefaultSelector()
-        self._load = load.CpuLoad(labs=self._labs if can_raise_priority() else None)
+        self.pace = Pace(self._labs)
+        self._processors: ProcessorWatch | None = None
         self._host_errors: dict[str, HostError | None] = {}
         self._closing = False
         self._has_used_real_switch = False
@@ -181,6 +186,8 @@ class Pool:
             raise
         finally:
             self._selector.close()
+            if self._processors is not None:
+                self._processors.close()
 
     # --- starting -----------------------------------------------------------------------------------------
 
@@ -212,7 +219,7 @@ class Pool:
             remarks=remarks,
         )
         self._queue.append(job)
-        self._queue.sort(key=lambda job: (job.alone, bool(job.spoilt), -job.expected_s))
+        self._queue.sort(key=lambda job: (job.alone, -job.expected_s))
         self._listen(Queued(key=job.key, alone=job.alone))
 
     def _start_queued(self, urgent: str | None) -> None:
@@ -239,8 +246,7 @@ class Pool:
         taken = sum(running.job.weight for running in self._running.values())
         if taken + job.weight > self._places:
             return False
-        share = self._load.share()
-        return share is not None and share < load.BUSY_SHARE
+        return self.pace.has_room()
 
     def _has_free_kernel(self) -> bool:
         """Return whether the pool has capacity to start another run in a virtual-time kernel.
@@ -267,7 +273,12 @@ class Pool:
         preload(request)
         if (prepare := getattr(backend, "prepare", None)) is not None:
             prepare()
-        needs = (folder.lock,) if request.hold_failed else None
+        descriptors = [folder.lock]
+        if not job.computes:
+            self._processors = self._processors or ProcessorWatch(memfd_create("stalls"))
+            request = replace(request, stall_log=self._processors.log)
+            descriptors.append(self._processors.log)
+        needs = tuple(descriptors) if request.hold_failed else None
         worker = Worker(
             lab_of(request, backend, folder, job.key), folder.log, request.plan, job.key, needs=needs
         )
@@ -277,7 +288,7 @@ class Pool:
         folder.release()
         self._selector.register(worker.pipe, selectors.EVENT_READ, running)
         self._selector.register(worker.pidfd, selectors.EVENT_READ, running)
-        self._load.mark()
+        self.pace.mark()
         self._listen(PhaseEntered(key=job.key, phase="start", real_s=0.0, folder=folder.path))
 
     def _check_host(self, name: str) -> None:
@@ -425,11 +436,14 @@ class Pool:
         try:
             request = plan_retry(job.request, outcome, job.spoilt) if again else None
             explanation = explain_no_retry(job.request, outcome)
-        except KeyboardInterrupt:  # both functions can run a prediction
+            if request is None:
+                outcome = with_stall_assumption(outcome)
+        except KeyboardInterrupt:  # these functions can run a prediction
             self._finish(job, outcome)
             raise
         if request is not None:
-            self._enqueue(job.key, request, alone=True, spoilt=(*job.spoilt, outcome), remarks=job.remarks)
+            alone = job.alone or request.alone
+            self._enqueue(job.key, request, alone=alone, spoilt=(*job.spoilt, outcome), remarks=job.remarks)
             return
         if explanation:
             outcome = replace(outcome, remarks=(*outcome.remarks, explanation))
