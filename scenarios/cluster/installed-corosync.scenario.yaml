@@ -8,7 +8,7 @@ about: >-
   multicast is dropped, the daemon behaves like the harness's built-in corosync emulation: two nodes continue together,
   and the third repeatedly forms a single-node ring.
 speed: 1
-duration: 35s
+duration: 30s
 topology: {use: one-switch, nodes: 3, profile: class-a}
 network: {switches: {sw1: {querier: on}}}
 traffic:
@@ -22,10 +22,10 @@ variants:
     timeline:
       - {at: 6.5s, silence: {from: n3, to: sw1, only: multicast}}
     expect:
-      - {cluster: ring, at: 34s, ring: {n1: n2, n2: n1, n3: n3}, quorate: [n1, n2]}
+      - {cluster: ring, at: 29s, ring: {n1: n2, n2: n1, n3: n3}, quorate: [n1, n2]}
   healthy:
     role: fix
     about: No traffic is dropped, and all three nodes stay in one ring.
     expect:
-      - {cluster: ring, at: 34s, ring: whole, since: 6s, new_rings: 0}
+      - {cluster: ring, at: 29s, ring: whole, since: 6s, new_rings: 0}
       - {reports: ring, loss: {at_most: 10%}}

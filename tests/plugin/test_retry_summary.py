@@ -21,3 +21,10 @@ def test_pytest_can_disable_retries(pytester, mixed):
     result.assert_outcomes(passed=1, failed=1)
     result.stdout.fnmatch_lines(["*late*not retried although * because retries are disabled"])
     result.stdout.no_fnmatch_line("* in total")
+
+
+def test_summary_after_a_failure_has_only_the_notes_of_failed_tests(pytester, mixed):
+    mixed("late", "restless")
+    result = pytester.runpytest("--harness-backend", "fake")
+    result.stdout.fnmatch_lines(["mixed.scenario.yaml::restless*: retried*"])
+    result.stdout.no_fnmatch_line("mixed.scenario.yaml::late*")

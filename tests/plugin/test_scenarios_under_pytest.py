@@ -15,7 +15,7 @@ from pathlib import Path
 # Runs in this process forget what they import; yaml's C part must not be imported twice.
 import multicast_harness._internal.pytest_plugin.items  # noqa: F401
 import pytest
-from multicast_harness._internal.engine.runner import load
+from multicast_harness._internal.engine.runner.pace import Pace
 from multicast_harness._internal.engine.runner.workers import Worker
 
 pytest_plugins = "pytester"
@@ -165,7 +165,7 @@ def test_last_failed_runs_only_the_failed(pytester: pytest.Pytester, scenario: S
 def test_labs_run_concurrently_while_host_is_idle(
     pytester: pytest.Pytester, scenario: Scenario, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(load.CpuLoad, "share", lambda self: 0.0)
+    monkeypatch.setattr(Pace, "has_room", lambda self: True)
     labs_at_reap: list[list[str]] = []
     reap = Worker.reap
     monkeypatch.setattr(Worker, "reap", lambda worker: labs_at_reap.append(runs(pytester)) or reap(worker))
@@ -290,9 +290,7 @@ def test_run_invalidated_by_host_load_is_retried(pytester: pytest.Pytester, scen
     result = run(pytester)
 
     result.assert_outcomes(passed=1)
-    result.stdout.fnmatch_lines(
-        ["a.scenario.yaml::late[[]fake]: retried at speed 25 with no other labs running, because *"]
-    )
+    result.stdout.fnmatch_lines(["a.scenario.yaml::late[[]fake]: retried at speed 25 because *"])
     assert runs(pytester) == ["a-late-fake-1", "a-late-fake-1-retry"]
 
 

@@ -64,9 +64,9 @@ def test_options_list_every_note_and_assumption(summary):
 
 
 @pytest.mark.slow
-def test_failing_session_prints_every_note(pytester, summary):
+def test_failing_session_omits_the_notes_of_passed_tests(pytester, summary):
     pytester.makepyfile(test_other="def test_fails(): assert False")
-    assert count(RETRY_NOTE, summary(failed=1)) == FILES
+    assert count(RETRY_NOTE, summary(failed=1)) == 0
 
 
 @pytest.mark.slow

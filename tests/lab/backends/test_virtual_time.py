@@ -17,6 +17,7 @@ from multicast_harness._internal.engine.runner import load
 from multicast_harness._internal.engine.runner import pool as pool_module
 from multicast_harness._internal.engine.runner.events import PhaseEntered, Progress
 from multicast_harness._internal.engine.runner.folder import RECORDS
+from multicast_harness._internal.engine.runner.pace import Pace
 from multicast_harness._internal.engine.runner.pool import Pool
 from multicast_harness._internal.engine.runner.session import RunRequest
 from multicast_harness._internal.engine.virtual import memory
@@ -131,7 +132,7 @@ def test_kernel_threads_have_fixed_priorities_above_the_lab(tmp_path):
 @pytest.mark.parametrize("jobs", [1, 2, None])
 def test_pool_runs_one_lab_per_core_regardless_of_load_unless_limited(tmp_path, monkeypatch, jobs):
     monkeypatch.setattr(load, "cores", lambda: 2)
-    monkeypatch.setattr(load.CpuLoad, "share", lambda _: 1.0)
+    monkeypatch.setattr(Pace, "has_room", lambda _: False)
     file = tmp_path / "mine.scenario.yaml"
     file.write_text(SCENARIO, encoding="utf-8")
     (plan,) = build_all(file)

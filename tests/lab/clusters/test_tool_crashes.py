@@ -3,8 +3,6 @@
 import os
 import shutil
 import signal
-from contextlib import suppress
-from pathlib import Path
 
 import pytest
 from multicast_harness import run_scenario
@@ -15,6 +13,8 @@ from multicast_harness._internal.engine.netns.linux.userns import has_capabiliti
 from multicast_harness._internal.engine.runner.pool import Pool
 from multicast_harness._internal.engine.runner.session import RunRequest
 from multicast_harness._internal.plan.build import build_all
+
+from tests.lab.process_tree import descendants
 
 pytestmark = [
     pytest.mark.lab,
@@ -48,17 +48,6 @@ traffic:
 timeline: [{at: 11.5s, crash: n1}]
 expect: [{cluster: ring, at: 11s, ring: split}]
 """
-
-
-def descendants(process: int, name: str) -> list[int]:
-    """Return the topmost processes with this name below ``process``."""
-    found = []
-    with suppress(OSError):
-        if Path(f"/proc/{process}/comm").read_text().strip() == name[:15]:
-            return [process]
-        for child in Path(f"/proc/{process}/task/{process}/children").read_text().split():
-            found += descendants(int(child), name)
-    return found
 
 
 def test_killed_daemons_are_recorded_and_prevent_a_pass(tmp_path):

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import json
+import sys
 from collections.abc import Callable
+from contextlib import redirect_stderr
 from pathlib import Path
 from typing import Any
 
 import pytest
+from multicast_harness._internal.cli import execute
 from multicast_harness._internal.diagnostics.diagnosis.causes import KNOWN_CAUSES
 from multicast_harness._internal.errors import ExitCode
 
@@ -30,6 +33,28 @@ def test_a_shipped_scenario_is_found_from_any_folder(
         f"{SHIPPED} does not exist in the current folder; using the bundled copy: {ROOT / SHIPPED}\n"
         in result.err
     )
+
+
+def test_substitution_is_the_last_line(tmp_path, monkeypatch, capsys):
+    monkeypatch.chdir(tmp_path)
+    with redirect_stderr(sys.stdout):
+        execute(["predict", "-q", f"{SHIPPED}::as-shipped"])
+    assert capsys.readouterr().out.endswith(f"{ROOT / SHIPPED}\n")
+
+
+@pytest.mark.parametrize("arguments", [("predict", SHIPPED), ("audit", "examples/querier/old")])
+def test_strict_rejects_the_bundled_copy(mcast, tmp_path, monkeypatch, arguments):
+    monkeypatch.chdir(tmp_path)
+    result = mcast(*arguments, "--strict")
+    assert result.code is ExitCode.BAD_INPUT
+    assert str(ROOT / arguments[1]) in result.err
+
+
+@pytest.mark.parametrize(("value", "code"), [("true", ExitCode.BAD_INPUT), ("false", ExitCode.PASSED)])
+def test_missing_scenario_folder_is_rejected_in_ci(mcast, tmp_path, monkeypatch, value, code):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("CI", value)
+    assert mcast("check", "scenarios/addressing").code is code
 
 
 def test_local_file_takes_precedence_over_bundled_copy(

@@ -17,6 +17,7 @@ from multicast_harness._internal.engine.runner.load import slot_count
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.session import RunRequest
 from multicast_harness._internal.pytest_plugin.shard_key import PART_KEY
+from multicast_harness._internal.pytest_plugin.shared import tell
 
 if TYPE_CHECKING:
     from multicast_harness._internal.workflows.sharding.durations import DurationRecorder
@@ -35,6 +36,7 @@ class Runner:
     """
 
     def __init__(self, config: pytest.Config) -> None:
+        self._config = config
         part = config.stash.get(PART_KEY, None)
         self.parent = runs_folder(config) if part is None else part.folder
         self._measured = None if part is not None else _measured(config)
@@ -76,6 +78,7 @@ class Runner:
         durations.
         """
         self._runs.close()
+        tell(self._config, self._runs.describe_slowdown())
         if self._measured is not None:
             self.problem = self._measured.close()
 

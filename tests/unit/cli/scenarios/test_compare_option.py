@@ -87,10 +87,7 @@ def test_comparison_disturbed_by_host_is_retried_alone(mcast: Mcast, scenario: S
 
     assert result.code is ExitCode.PASSED
     assert "same result on fake-virtual" in result.out
-    assert (
-        "retried at speed 25 with no other labs running, because this host dropped 7 frames (backlog)"
-        in result.out
-    )
+    assert "retried at speed 25 because this host dropped 7 frames (backlog)" in result.out
 
 
 def test_a_lab_that_breaks_is_not_compared(mcast: Mcast, scenario: Scenario) -> None:

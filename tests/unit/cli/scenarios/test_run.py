@@ -231,7 +231,4 @@ def test_retry_is_always_reported(mcast: Mcast, scenario: Scenario) -> None:
     result = mcast(*FAKE, str(scenario("a", "late")))
 
     assert result.code is ExitCode.PASSED
-    assert (
-        "retried at speed 25 with no other labs running, because this host dropped 7 frames (backlog)"
-        in result.out
-    )
+    assert "retried at speed 25 because this host dropped 7 frames (backlog)" in result.out

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.engine.runner import load, plan_file
+from multicast_harness._internal.engine.runner import plan_file
 from multicast_harness._internal.engine.runner import pool as pool_module
 from multicast_harness._internal.engine.runner.events import (
     Event,
@@ -21,6 +21,7 @@ from multicast_harness._internal.engine.runner.events import (
     Progress,
     Queued,
 )
+from multicast_harness._internal.engine.runner.pace import Pace
 from multicast_harness._internal.engine.runner.pool import Pool
 from multicast_harness._internal.engine.runner.session import RunRequest
 from multicast_harness._internal.errors import ExitCode, HostError, LabError, ScenarioError
@@ -116,7 +117,7 @@ def test_labs_run_concurrently_on_idle_host(
     seen: list[Event],
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(load.CpuLoad, "share", lambda self: 0.0)
+    monkeypatch.setattr(Pace, "has_room", lambda self: True)
     for seed in range(3):
         pool.submit(str(seed), request_of(make_plan("slow", speed=10.0, seed=seed)))
 
@@ -168,7 +169,7 @@ def test_busy_host_starts_no_additional_lab(
     seen: list[Event],
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(load.CpuLoad, "share", lambda self: 0.99)
+    monkeypatch.setattr(Pace, "has_room", lambda self: False)
     with Pool(listen=seen.append) as pool:
         for seed in range(3):
             pool.submit(str(seed), request_of(make_plan(seed=seed)))
@@ -263,9 +264,7 @@ def test_run_invalidated_by_host_load_is_retried_alone_with_remark(
 
     assert outcome.status is Status.PASSED
     (remark,) = outcome.remarks
-    assert remark.startswith(
-        "retried at speed 25 with no other labs running, because this host dropped 7 frames (backlog) and "
-    )
+    assert remark.startswith("retried at speed 25 because this host dropped 7 frames (backlog) and ")
     assert "small-late-fake-7" in remark
     assert [event.alone for event in seen if isinstance(event, Queued)] == [False, True]
 
@@ -279,10 +278,7 @@ def test_failure_under_host_load_counts_if_retry_confirms_it(
 
     assert outcome.status is Status.FAILED
     assert outcome.impairments == ""
-    assert (
-        "retried at speed 25 with no other labs running, "
-        "because this host had scheduling delays of up to 10 ms" in outcome.remarks[0]
-    )
+    assert "retried at speed 25 because this host had scheduling delays of up to 10 ms" in outcome.remarks[0]
 
 
 def test_run_invalidated_on_every_attempt_is_inconclusive(
@@ -296,7 +292,7 @@ def test_run_invalidated_on_every_attempt_is_inconclusive(
     assert outcome.exit_code is ExitCode.FAILED
     assert outcome.folder is not None
     assert outcome.folder.name == "small-restless-fake-7-retry-2"
-    assert outcome.remarks[0].startswith("retried 2 times at speed 6.25 with no other labs running, because")
+    assert outcome.remarks[0].startswith("retried 2 times at speed 6.25 because")
     assert [event.alone for event in seen if isinstance(event, Queued)] == [False, True, True]
 
 

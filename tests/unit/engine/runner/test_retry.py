@@ -122,7 +122,7 @@ def test_run_is_retried_alone_if_virtual_kernel_fails(
     outcome = pool.wait("a")
 
     assert (outcome.status, outcome.backend, outcome.plan.speed) == (Status.PASSED, "fake", 25.0)
-    assert outcome.remarks[0].startswith("retried at speed 25 with no other labs running, because this ")
+    assert outcome.remarks[0].startswith("retried at speed 25 because this ")
     assert outcome.remarks[0].endswith("a retry in virtual time failed: the guest kernel exited")
     assert queued(seen) == [False, False, True]
 
@@ -260,3 +260,35 @@ def test_only_remaining_attempt_is_not_superseded(attempts, removed):
     shutil.rmtree(attempts[removed])
 
     assert not is_superseded(attempts[1 - removed])
+
+
+def stalled(outcome, plan):
+    return replace(
+        outcome, plan=plan, virtual=False, delay_s=plan.speed, impairments="a stall", is_pass_doubtful=True
+    )
+
+
+def test_stalled_run_is_repeated_unchanged_before_it_is_slowed_down(tmp_path):
+    failed = predict(plan_without_querier(tmp_path, "class-c")).outcome
+    request = request_of(plan_without_querier(tmp_path, "class-d"))
+    retries = []
+    while request := plan_retry(request, stalled(failed, request.plan)):
+        retries.append(request)
+
+    assert [(item.plan.speed, item.alone) for item in retries] == [
+        *[(100, False)] * 3,
+        (25, False),
+        (6.25, True),
+    ]
+    assert len({item.suffix for item in retries}) == len(retries)
+
+
+@pytest.mark.parametrize(("profile", "is_doubted"), [("class-d", False), ("class-c", True)])
+def test_pass_during_a_stall_is_doubted_unless_the_model_passes(tmp_path, profile, is_doubted):
+    passed = predict(plan_without_querier(tmp_path, "class-d")).outcome
+    outcome = stalled(passed, plan_without_querier(tmp_path, profile))
+
+    codes = {item.code for item in retry.with_stall_assumption(outcome).assumptions}
+
+    assert (plan_retry(request_of(outcome.plan), outcome) is not None) is is_doubted
+    assert ("host-load" in codes) is is_doubted

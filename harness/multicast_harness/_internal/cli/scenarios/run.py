@@ -340,4 +340,6 @@ def _run(
             click.echo("tearing down", err=True)
     for key in waiting:
         results.add(runs.wait(key))
+    if slowdown := runs.describe_slowdown():
+        click.echo(f"note: {slowdown}", err=True)
     return results.finish()

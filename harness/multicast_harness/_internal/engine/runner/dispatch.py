@@ -75,6 +75,10 @@ class Runs:
             raise KeyboardInterrupt
         return outcome
 
+    def describe_slowdown(self) -> str:
+        """Return a note if a busy host has delayed the labs noticeably, and otherwise an empty string."""
+        return "" if self._pool is None else self._pool.pace.describe_slowdown()
+
     def close(self) -> None:
         """Cancel the remaining runs and wait for their labs to be torn down. Outcomes remain available."""
         for key, request in self._computed.items():

@@ -16,6 +16,7 @@ from multicast_harness._internal.engine.runner.load import BUSY_SHARE, WINDOW_S,
 
 MAX_WAITING_PER_CORE = float(os.environ.get("W", 1.0))
 """The average number of labs that may be waiting for each core when another lab starts."""
+_NOTABLE_S = 20.0
 
 
 class Pace:
@@ -26,7 +27,7 @@ class Pace:
     ) -> None:
         self._labs = labs
         self._clock = clock
-        self.held_back_s = 0.0
+        self._held_back_s = 0.0
         """The total time for which other work on this host has kept further labs from starting."""
         self.mark()
 
@@ -51,6 +52,15 @@ class Pace:
         if running_s >= BUSY_SHARE * available_s:
             return False
         if waiting_s >= MAX_WAITING_PER_CORE * available_s:
-            self.held_back_s += elapsed_s
+            self._held_back_s += elapsed_s
             return False
         return True
+
+    def describe_slowdown(self) -> str:
+        """Return a note if a busy host has delayed the labs noticeably, and otherwise an empty string."""
+        if self._held_back_s < _NOTABLE_S:
+            return ""
+        return (
+            f"this host is busy, so fewer labs ran in parallel for {self._held_back_s:.0f} s; "
+            "the model backend needs much less processor time"
+        )

@@ -1,0 +1,106 @@
+"""Stalls of a processor or a program are disturbances by the host, unless a step has caused them."""
+
+import os
+import shutil
+import signal
+import time
+
+import pytest
+from multicast_harness import open_lab, run_scenario
+from multicast_harness._internal.analysis.observations.model import (
+    LOGGED_PAUSE,
+    STALL,
+    ClusterFormed,
+    HostDisturbance,
+)
+from multicast_harness._internal.analysis.observations.record import Reader, read
+from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.retry import plan_retry
+from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.plan.build import build_all
+
+from support.fakes.fake_lab import InVirtualTime
+from tests.lab.process_tree import descendants
+
+pytestmark = [
+    pytest.mark.lab,
+    pytest.mark.skipif(not has_capabilities(), reason="needs CAP_SYS_ADMIN; fix: run as root"),
+]
+needs_corosync = pytest.mark.skipif(not shutil.which("corosync"), reason="apt-get install corosync")
+NETWORK = """\
+scenario: Two nodes
+source: a test
+duration: 10s
+network:
+  switches: {sw1: {profile: class-d}}
+  nodes: {n: {count: 2, on: sw1}}
+"""
+CLUSTER = """\
+traffic: {ring: {corosync: n, transport: udpu, token: 1500ms, tool: system}}
+expect: [{cluster: ring, at: 9s, ring: split}]
+"""
+
+
+def write(folder, text):
+    file = folder / "a.scenario.yaml"
+    file.write_text(text)
+    return file
+
+
+def long_stalls(folder):
+    """Return the stalls that the tests have injected, without those of a busy host."""
+    return [record for record in read(folder) if isinstance(record, HostDisturbance) and record.late_s > 1]
+
+
+def stall(*processes):
+    for process in processes:
+        os.kill(process, signal.SIGSTOP)
+    time.sleep(2)
+    for process in processes:
+        os.kill(process, signal.SIGCONT)
+
+
+@needs_corosync
+def test_failure_after_a_stall_is_inconclusive_and_retried_in_virtual_time(tmp_path, monkeypatch):
+    (plan,) = build_all(write(tmp_path, NETWORK + CLUSTER))
+    request = RunRequest(plan=plan, backend="netns", parent=tmp_path)
+    with Pool(repeats=False) as pool:
+        pool.submit("a", request)
+        running = pool._running["a"]
+        reader = Reader(running.folder.records)
+        while not any(isinstance(item, ClusterFormed) and len(item.members) == 2 for item in reader.new()):
+            assert pool.poll("a", 0.1) is None
+        stall(*descendants(running.worker.pid, "corosync"), pool._processors._process.pid)
+        outcome = pool.wait("a")
+
+    found = {(record.what, record.host) for record in long_stalls(outcome.folder)}
+    assert found >= {(STALL, ""), (STALL, "n1"), (LOGGED_PAUSE, "n1")}
+    assert outcome.status is Status.INCONCLUSIVE
+    assert any(f'"{text}' in outcome.impairments for text in ("Corosync main process", "Process pause"))
+    monkeypatch.setitem(backends._FACTORIES, "virtual", InVirtualTime)
+    assert plan_retry(request, outcome).backend == "virtual"
+
+
+@needs_corosync
+def test_pause_step_is_not_a_disturbance(tmp_path):
+    steps = "timeline: [{at: 4s, pause: n1}, {at: 6s, resume: n1}]\n"
+    file = write(tmp_path, NETWORK + CLUSTER + steps)
+    outcome = run_scenario(file, backend="netns", folder=tmp_path, retry=False)
+
+    assert "was not scheduled" in (outcome.folder / "ring-n1.txt").read_text()
+    assert long_stalls(outcome.folder) == []
+    assert outcome.status is Status.FAILED
+
+
+def test_lab_of_a_test_reports_only_the_program_that_it_has_not_paused(tmp_path):
+    with open_lab(write(tmp_path, NETWORK), backend="netns", folder=tmp_path) as lab:
+        lab.nodes["n1"].start("sleep", "60").pause()
+        lab.nodes["n2"].start("sh", "-c", "kill -STOP $$")
+        lab.sleep(2.5)
+        report = lab.describe()
+
+    assert {record.host for record in long_stalls(lab.folder)} == {"n2"}
+    assert "sh on n2 stalled" in report

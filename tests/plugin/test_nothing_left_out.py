@@ -1,0 +1,76 @@
+"""A passing session has run every scenario, or states why it has not."""
+
+import errno
+import os
+import subprocess
+import sysconfig
+
+import pytest
+from multicast_harness._internal.analysis.observations.record import Recorder
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.engine.netns.linux.error_hints import SystemCallError
+from multicast_harness._internal.errors import ExitCode, write_error
+
+from support import REPOSITORY
+
+pytest_plugins = ("pytester",)
+
+
+@pytest.mark.parametrize("backend", ["model", "fake"])
+def test_unusable_run_folder_fails_the_session(pytester, mixed, backend):
+    mixed("good")
+    (pytester.path / ".harness").touch()
+    result = pytester.runpytest("--harness-backend", backend)
+    result.assert_outcomes(failed=1)
+    assert "--harness-folder" in result.stdout.str()
+
+
+def test_full_disk_during_a_run_fails_the_session(pytester, mixed, monkeypatch):
+    def write(recorder, record):
+        raise write_error("run.jsonl", OSError(errno.ENOSPC, os.strerror(errno.ENOSPC)))
+
+    monkeypatch.setattr(Recorder, "write", write)
+    mixed("good")
+    pytester.runpytest("--harness-backend", "model").assert_outcomes(failed=1)
+
+
+@pytest.mark.parametrize(
+    ("number", "is_skippable"), [(errno.EOPNOTSUPP, True), (errno.ENOMEM, False), (errno.EMFILE, False)]
+)
+def test_exhausted_resource_does_not_justify_a_skip(number, is_skippable):
+    assert SystemCallError("cannot create a link", number).is_skippable is is_skippable
+
+
+def test_yml_suffix_is_collected(pytester, mixed):
+    mixed("lost")
+    (pytester.path / "mixed.scenario.yaml").rename("mixed.scenario.yml")
+    pytester.runpytest("--harness-backend", "fake").assert_outcomes(failed=1)
+    assert (pytester.path / ".harness/mixed-lost-fake-1").is_dir()
+    assert execute(["run", "--backend", "fake", "."]) is ExitCode.FAILED
+
+
+@pytest.mark.parametrize("options", [(), pytest.param(("-n", "2"), marks=pytest.mark.slow)])
+def test_each_skip_reason_is_printed_once_with_its_remedy(pytester, mixed, warm_python, options):
+    mixed("good", "lost")
+    pytester.makepyfile(test_other="import pytest\ndef test_other(): pytest.skip('unrelated reason')")
+    result = pytester.runpytest("--harness-backend", "fake-hostless", *options)
+    result.assert_outcomes(skipped=3)
+    (line,) = [line for line in result.outlines if "run as root" in line]
+    assert line.startswith("2 skipped")
+    assert "--harness-backend model" in line
+    assert "unrelated reason" not in result.stdout.str()
+
+
+@pytest.mark.slow
+def test_make_scenarios_runs_the_model_on_a_host_without_namespaces(pytester, mixed):
+    if subprocess.run(["unshare", "-Ur", "true"], check=False).returncode:
+        pytest.skip("user namespaces are unavailable; fix: run as root")
+    mixed("good")
+    (pytester.path / "mixed.scenario.yaml").rename(pytester.mkdir("scenarios") / "mixed.scenario.yaml")
+    restrict = (
+        'echo 0 >/proc/sys/user/max_user_namespaces; exec setpriv --bounding-set -all --inh-caps -all "$@"'
+    )
+    script = (REPOSITORY / ".ci/scenarios", sysconfig.get_path("scripts"))
+    result = pytester.run("unshare", "-Ur", "sh", "-c", restrict, "sh", *script)
+    result.assert_outcomes(passed=1)
+    assert result.errlines[-1].startswith("No lab ran")

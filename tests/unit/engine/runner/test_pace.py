@@ -1,0 +1,23 @@
+"""The pace of a pool follows the processor time that its labs use and wait for."""
+
+import pytest
+from multicast_harness._internal.engine.common.process_status import SchedulerTimes
+from multicast_harness._internal.engine.runner import pace
+
+
+@pytest.mark.parametrize(
+    ("running_s", "waiting_s", "has_room", "has_note"),
+    [(1, 0, True, False), (1, 3, True, False), (12, 0, False, False), (1, 55, False, True)],
+    ids=["idle host", "short waits", "labs use both cores", "labs are starved"],
+)
+def test_room_depends_on_the_times_of_ten_labs(monkeypatch, running_s, waiting_s, has_room, has_note):
+    now_s, times = 0, SchedulerTimes(running_s=5, waiting_s=500)
+    monkeypatch.setattr(pace, "cores", lambda: 2)
+    monkeypatch.setattr(pace, "read_times", lambda _: times)
+    measured = pace.Pace(lambda: range(10), lambda: now_s)
+    assert not measured.has_room()
+
+    now_s, times = 60, SchedulerTimes(running_s=5 + running_s, waiting_s=500 + waiting_s)
+
+    assert measured.has_room() is has_room
+    assert bool(measured.describe_slowdown()) is has_note
