@@ -278,7 +278,8 @@ def test_stalled_run_is_repeated_unchanged_before_it_is_slowed_down(tmp_path):
     assert [(item.plan.speed, item.alone) for item in retries] == [
         *[(100, False)] * 3,
         (25, False),
-        (6.25, True),
+        (6.25, False),
+        (pytest.approx(5, rel=0.05), True),
     ]
     assert len({item.suffix for item in retries}) == len(retries)
 
@@ -292,3 +293,11 @@ def test_pass_during_a_stall_is_doubted_unless_the_model_passes(tmp_path, profil
 
     assert (plan_retry(request_of(outcome.plan), outcome) is not None) is is_doubted
     assert ("host-load" in codes) is is_doubted
+
+
+def test_run_with_constant_delays_is_slowed_down_at_once(tmp_path):
+    failed = predict(plan_without_querier(tmp_path, "class-c")).outcome
+    request = request_of(plan_without_querier(tmp_path, "class-d"))
+    overloaded = replace(stalled(failed, request.plan), real_s=6.0, delay_count=40)
+
+    assert plan_retry(request, overloaded).plan.speed == 25

@@ -51,6 +51,8 @@ class Outcome:
     """Whether the test host dropped frames during the run, which is more serious than a scheduling delay."""
     delay_s: float = 0.0
     """The longest scheduling delay that the test host caused, in scenario seconds."""
+    delay_count: int = 0
+    """The number of times that the lab has reported a delay of its own."""
     suspended_s: float = 0.0
     """The wall-clock time for which the test host or the lab's process was suspended during the run."""
     fault: str = ""

@@ -7,14 +7,13 @@ a busy host still schedules mostly idle labs promptly.
 
 from __future__ import annotations
 
-import os
 import time
 from collections.abc import Callable, Iterable
 
 from multicast_harness._internal.engine.common.process_status import SchedulerTimes, read_times
 from multicast_harness._internal.engine.runner.load import BUSY_SHARE, WINDOW_S, cores
 
-MAX_WAITING_PER_CORE = float(os.environ.get("W", 1.0))
+MAX_WAITING_PER_CORE = 1.0
 """The average number of labs that may be waiting for each core when another lab starts."""
 _NOTABLE_S = 20.0
 

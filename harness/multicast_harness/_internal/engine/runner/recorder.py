@@ -224,6 +224,7 @@ class RunMonitor:
             impairments=impairments(self._impaired, plan.speed),
             lost=any(record.count for record in self._impaired),
             delay_s=max((record.late_s for record in self._impaired), default=0.0),
+            delay_count=sum(record.what == "late" for record in self._impaired),
             fault=fault,
             is_pass_doubtful=is_pass_doubtful,
             remarks=tuple(self._remarks),

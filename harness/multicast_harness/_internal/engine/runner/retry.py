@@ -41,12 +41,14 @@ from multicast_harness._internal.plan.workloads.real_programs import installed_c
 from multicast_harness._internal.scenario.source.duration import format_elapsed
 
 MAX_RETRIES = 2
-"""The maximum number of times that a run is retried in real time.
+"""The number of slower retries in real time. One more follows if the last did not run alone.
 
 In virtual time, a single retry is conclusive.
 """
 MAX_REPETITIONS = 3
 """The maximum number of times that a stalled run is repeated unchanged."""
+_OVERLOAD_DELAYS_PER_S = 2.0
+"""The rate of delays above which the host is constantly overloaded, so that a repetition would not help."""
 MIN_SUSPENSION_S = 2.0
 """The shortest stall, in seconds of wall-clock time, that counts as a suspension rather than as a delay."""
 SLOWDOWN_FACTOR = 4.0
@@ -164,7 +166,8 @@ def _describe_fault(outcome: Outcome) -> str:
 def _should_retry(request: RunRequest, outcome: Outcome) -> bool:
     if not request.retry or request.hold or outcome.interrupted:
         return False
-    if request.slowdowns >= MAX_RETRIES and not _is_repeated_unchanged(request, outcome):
+    was_last_resort = request.alone and request.slowdowns >= MAX_RETRIES
+    if was_last_resort and not _is_repeated_unchanged(request, outcome):
         return False
     if _describe_fault(outcome) or not _may_depend_on_load(request, outcome):
         return False
@@ -173,9 +176,10 @@ def _should_retry(request: RunRequest, outcome: Outcome) -> bool:
 
 
 def _is_repeated_unchanged(request: RunRequest, outcome: Outcome) -> bool:
-    delay_s = max(outcome.delay_s, outcome.other.delay_s if outcome.other is not None else 0.0)
-    is_stalled = outcome.error is None and delay_s >= MIN_STALL_S * outcome.plan.speed
-    return is_stalled and request.repetitions < MAX_REPETITIONS
+    lab = outcome.other if outcome.virtual and outcome.other is not None else outcome
+    is_stalled = lab.error is None and lab.delay_s >= MIN_STALL_S * lab.plan.speed
+    is_overloaded = lab.delay_count > _OVERLOAD_DELAYS_PER_S * max(1.0, lab.real_s)
+    return is_stalled and not is_overloaded and request.repetitions < MAX_REPETITIONS
 
 
 def _may_depend_on_load(request: RunRequest, outcome: Outcome) -> bool:
@@ -261,12 +265,9 @@ def _in_real_time(request: RunRequest, outcome: Outcome) -> RunRequest:
     if _is_repeated_unchanged(request, outcome):
         retry = replace(request, repetitions=request.repetitions + 1)
     else:
-        retry = replace(
-            request,
-            plan=_slower(request.plan),
-            slowdowns=request.slowdowns + 1,
-            alone=outcome.lost or request.slowdowns > 0,
-        )
+        plan = _slower(request.plan)
+        is_slowest = request.slowdowns >= MAX_RETRIES or plan.speed == request.plan.speed
+        retry = replace(request, plan=plan, slowdowns=request.slowdowns + 1, alone=outcome.lost or is_slowest)
     count = retry.slowdowns + retry.repetitions
     number = "" if count == 1 else f"-{count}"
     return replace(retry, suffix=f"{request.suffix.partition('-retry')[0]}-retry{number}")
