@@ -154,6 +154,7 @@ class AssumptionCode(StrEnum):
     INTERRUPTION_LENGTH = "interruption-length", AssumptionKind.GUESS
     SNOOPING_STATE = "snooping-state", AssumptionKind.GUESS
     QUERIER = "querier", AssumptionKind.GUESS
+    VXLAN_PORT = "vxlan-port", AssumptionKind.GUESS
     ACL_MATCH = "acl-match", AssumptionKind.GUESS
     FIREWALL_INPUT = "firewall-input", AssumptionKind.GUESS
     CONNECTION_TRACKING = "connection-tracking", AssumptionKind.GUESS

@@ -102,3 +102,25 @@ def test_model_rejects_random_loss_in_underlay(tmp_path):
     lossy = SCENARIO.replace("nodes: {h: {count: 3,", "nodes: {h: {count: 3, impair: {loss: 5%},")
     assert "cannot simulate in a VXLAN underlay" in refusals(plan_of(tmp_path, lossy))[0]
     assert refusals(plan_of(tmp_path, SCENARIO)) == ()
+
+
+def with_input_rule(ports):
+    return (
+        "h: {count: 3,",
+        f"h: {{firewall: {{iptables: ['-A INPUT -p udp --dport {ports} -j DROP']}}, count: 3,",
+    )
+
+
+@pytest.mark.parametrize(("port", "receivers"), [(8472, []), (4789, ["guest2"])])
+def test_underlay_filters_see_the_configured_port(predicted, port, receivers):
+    history = predicted(with_input_rule(8472), ("239.0.0.5,", f"239.0.0.5, port: {port},"))
+    assert heard(history, "totem", 100) == receivers
+    assert not history.plan.assumptions
+
+
+@pytest.mark.parametrize(
+    ("ports", "is_assumed"), [(8472, True), ("8000:9000", True), (4789, False), (53, False)]
+)
+def test_default_port_is_an_assumption_if_a_filter_matches_the_linux_port(tmp_path, ports, is_assumed):
+    plan = plan_of(tmp_path, SCENARIO.replace(*with_input_rule(ports)))
+    assert [item.code.value for item in plan.assumptions] == (["vxlan-port"] if is_assumed else [])

@@ -18,7 +18,7 @@ def unloadable_rules(plan: Plan) -> Iterator[ConditionalAssumption]:
     The assumptions apply only to predictions, because a lab loads the rules with the real tools.
     """
     hosts_by_doubt: dict[str, dict[str, None]] = {}
-    for host, commands in _command_sequences(plan):
+    for host, commands in command_sequences(plan):
         interfaces = frozenset(interface.interface for interface in plan.interfaces_of(host))
         for doubt in _find_doubts(commands, interfaces):
             hosts_by_doubt.setdefault(doubt, {})[host] = None
@@ -31,7 +31,8 @@ def unloadable_rules(plan: Plan) -> Iterator[ConditionalAssumption]:
         )
 
 
-def _command_sequences(plan: Plan) -> Iterator[tuple[str, tuple[FirewallCommand, ...]]]:
+def command_sequences(plan: Plan) -> Iterator[tuple[str, tuple[FirewallCommand, ...]]]:
+    """Yield each sequence of firewall commands that is in effect at some time, with its host."""
     for host in plan.hosts:
         if host.firewall:
             yield host.owner, host.firewall

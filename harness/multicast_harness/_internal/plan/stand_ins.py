@@ -19,6 +19,7 @@ from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import End, ExpectCluster, ExpectFound, ExpectReport, Plan
 from multicast_harness._internal.plan.types.tools import PlanTool
 from multicast_harness._internal.plan.vendor_defaults import unverified_defaults
+from multicast_harness._internal.plan.vxlan_assumptions import default_vxlan_ports
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.bonds import BondMode
 from multicast_harness._internal.scenario.sections.tools import CorosyncUse, DiscoveryUse
@@ -64,6 +65,7 @@ def with_assumptions(
         *loose_reverse_paths(variant, plan, names),
         *router_assumptions(plan),
         *unloadable_rules(plan),
+        *default_vxlan_ports(variant, plan),
         *_bonds(plan),
         *neighbour_assumptions(plan),
         *unverified_defaults(variant, names, plan),

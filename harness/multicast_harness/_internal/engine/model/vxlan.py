@@ -24,7 +24,7 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.resolve.addresses import mac_bytes
 from multicast_harness._internal.plan.types.impairment import FrameKind, kinds_of
 from multicast_harness._internal.plan.types.model import PlanSwitch, PlanVxlan
-from multicast_harness._internal.plan.types.overlays import HEADERS, PORT
+from multicast_harness._internal.plan.types.overlays import HEADERS
 
 _UNICAST_HOPS = 64
 
@@ -110,7 +110,7 @@ class VxlanSwitch(Switch):
         kind = DatagramType(
             group=to,
             source=source,
-            port=PORT,
+            port=self._vxlan.port,
             hops=hops,
             kinds=kinds_of(FrameKind.MULTICAST if to_many else FrameKind.UNICAST, hops),
             sizes=(HEADERS[group.version],),

@@ -15,7 +15,7 @@ from dataclasses import replace
 from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names, read_names
 from multicast_harness._internal.plan.types.actions import Action, ActionKind
 from multicast_harness._internal.plan.types.devices import PeerKind, PlanSwitch
-from multicast_harness._internal.plan.types.overlays import HEADERS, PORT, PlanVxlan
+from multicast_harness._internal.plan.types.overlays import HEADERS, PlanVxlan
 from multicast_harness._internal.plan.types.streams import Cast, PlanStream
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.network import Link, Network
@@ -136,6 +136,7 @@ def plan_vxlans(
                 group=written.group,
                 vni=vni,
                 ttl=written.ttl,
+                port=written.port,
                 stream=first_stream + number,
                 endpoints=tuple((ports[bridge], host) for host, bridge in endpoints if bridge in ports),
                 on_port=on_port,
@@ -155,7 +156,7 @@ def memberships(vxlans: Iterable[PlanVxlan]) -> tuple[PlanStream, ...]:
             number=vxlan.stream,
             cast=Cast.MULTICAST,
             group=vxlan.group,
-            port=PORT,
+            port=vxlan.port,
             source_specific=False,
             senders=(),
             receivers=tuple(host for _, host in vxlan.endpoints),

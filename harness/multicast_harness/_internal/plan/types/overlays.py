@@ -8,11 +8,12 @@ from dataclasses import dataclass
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.resolve.reachability import adjacency_lists, breadth_first_search
 from multicast_harness._internal.plan.types.devices import PlanHost, PlanLink
+from multicast_harness._internal.plan.types.optional import optional
 
 HEADERS = {4: 50, 6: 70}
 """Overhead in bytes by IP version: inner Ethernet, VXLAN, UDP and IP headers (RFC 7348 section 5)."""
 PORT = 4789
-"""The VXLAN UDP port (RFC 7348 section 8)."""
+"""The standard VXLAN UDP port (RFC 7348 section 8)."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -30,6 +31,7 @@ class PlanVxlan:
     ttl: int
     stream: int
     endpoints: tuple[tuple[str, str], ...]
+    port: int = optional(PORT)
     on_port: tuple[str, ...] = ()
     """The hosts that join the underlay group on a bridge port instead of on the bridge interface.
 

@@ -14,6 +14,7 @@ class Vxlan(Strict):
 
     elsewhere: ClassVar[Mapping[str, str]] = {
         "between": 'use "endpoints: {h1: br1, h2: br2}" instead, which maps each hypervisor to its bridge',
+        "dstport": 'use "port" instead',
         "mtu": "the MTU of a VXLAN is always the MTU of its hypervisors minus 50 bytes",
     }
 
@@ -39,5 +40,11 @@ class Vxlan(Strict):
         ge=1,
         le=0xFFFFFF,
         description="The VXLAN network identifier. By default, VXLANs are numbered from 1.",
+    )
+    port: int = Field(
+        4789,
+        ge=1,
+        le=65535,
+        description="The UDP destination port. Linux uses 8472 for a VXLAN that is created without a port.",
     )
     ttl: int = Field(1, ge=1, le=255, description="The TTL of the packets that are sent to the group.")

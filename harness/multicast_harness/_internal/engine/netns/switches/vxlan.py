@@ -16,7 +16,6 @@ from multicast_harness._internal.engine.netns.linux.namespaces import inside
 from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
 from multicast_harness._internal.engine.netns.switches.passthrough import PassthroughSwitch
 from multicast_harness._internal.plan.types.model import PlanSwitch, PlanVxlan
-from multicast_harness._internal.plan.types.overlays import PORT
 
 _FIRST_INDEX = 100
 """The first interface index for the bridge and the VXLAN device that are created for each overlay port.
@@ -93,6 +92,6 @@ def _settings(vxlan: PlanVxlan, interface: int) -> messages.Attributes:
         ("IFLA_VXLAN_ID", vxlan.vni),
         (group, str(vxlan.group)),
         ("IFLA_VXLAN_LINK", interface),
-        ("IFLA_VXLAN_PORT", PORT),
+        ("IFLA_VXLAN_PORT", vxlan.port),
         ("IFLA_VXLAN_TTL", vxlan.ttl),
     ]
