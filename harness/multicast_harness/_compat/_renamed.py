@@ -425,6 +425,7 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
         "Host.rules_on": "firewall_accepts",
         "Host.take_only": "enable_rp_filter",
     },
+    "engine.model.paths": {"packet_sizes": "net.protocols.fragments:packet_sizes"},
     "engine.model.probe_driver": {"Moments": "ProgramClock", "ProgramAtWork": "ProgramDriver"},
     "engine.model.report_refresh": {"Trail": "RefreshCache"},
     "engine.model.simulation": {"World": "Simulation"},

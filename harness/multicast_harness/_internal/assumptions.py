@@ -128,6 +128,8 @@ class AssumptionCode(StrEnum):
     RAPID_CONVERGENCE = "rapid-convergence", AssumptionKind.STAND_IN
     PERMANENT_NEIGHBOURS = "permanent-neighbours", AssumptionKind.STAND_IN
     NEIGHBOUR_TIMERS = "neighbour-timers", AssumptionKind.STAND_IN
+    REASSEMBLY_MEMORY = "reassembly-memory", AssumptionKind.STAND_IN
+    REASSEMBLY_TIMER = "reassembly-timer", AssumptionKind.STAND_IN
     SHARED_MEMBERSHIP = "shared-membership", AssumptionKind.STAND_IN
     SOURCE_LIMIT = "source-limit", AssumptionKind.STAND_IN
     ROUTER_FORWARDING = "router-forwarding", AssumptionKind.STAND_IN

@@ -9,7 +9,7 @@ from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import Arrived, Sent
 from multicast_harness._internal.engine.model.cables import LinkEnd
 from multicast_harness._internal.engine.model.flows import Flows
-from multicast_harness._internal.engine.model.paths import packet_sizes
+from multicast_harness._internal.net.protocols.fragments import packet_sizes
 
 from support.scenarios.predicted import history_of, plan_of, records_of
 from tests.model.shipped import by_plan, records

@@ -260,13 +260,15 @@ def _addresses(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[Assu
     scenario specifies. This is reported unless the scenario specifies no addresses and no node is multihomed.
     """
     addresses = source.audit.addresses
-    wrong_version = f"ipv{6 if tool.version == 4 else 4}"
-    if source.value("ip_version") == wrong_version or (
-        tool.version == 4 and any(":" in address.value for address in addresses)
+    other_version = 6 if tool.version == 4 else 4
+    planned = {link.number for link in tool.knet.links}
+    links = [address for number, address in source.audit.links.items() if number in planned]
+    literals = filter(None, (literal_address(address.value) for address in (*addresses, *links)))
+    if source.value("ip_version") == f"ipv{other_version}" or any(
+        found.version != tool.version for found in literals
     ):
-        yield source.at_key(
-            "ip_version", f"the cluster runs over IPv{tool.version}, as the scenario specifies"
-        )
+        reason = f"all links run over IPv{tool.version}, but the configuration uses IPv{other_version}"
+        yield source.at_key("ip_version", reason)
     interfaces = Counter(host.owner for host in plan.hosts)
     hosts = [plan.host(name) for name in tool.endpoints(tool.knet.links[0])]
     if (link := source.written.links.get(0)) is not None and link.on is not None:
@@ -278,7 +280,9 @@ def _addresses(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[Assu
         for setting in (setting for setting, parsed in literal.items() if parsed not in used):
             yield source.at_gap(Gap(line=setting.line, text=quote("address", setting.value), reason=reason))
         return
-    has_addresses = any(node.address for node in source.variant.scenario.network.nodes.values())
+    has_addresses = any(
+        node.address or node.address6 for node in source.variant.scenario.network.nodes.values()
+    )
     if all(interfaces[host.owner] == 1 for host in hosts) and not (has_addresses and literal):
         return
     reason = "the cluster uses the interfaces specified in the scenario, regardless of the configured address"

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
-from ipaddress import ip_address
 from typing import assert_never
 
 from multicast_harness._internal.analysis.explanation.model import Hop, HopKind
@@ -13,7 +11,6 @@ from multicast_harness._internal.analysis.explanation.reasons import Evidence, r
 from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
 from multicast_harness._internal.analysis.observations.phrases import format_time
 from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT, udp_packet
 from multicast_harness._internal.net.protocols.firewall.packet import Packet
 from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
 from multicast_harness._internal.plan.resolve.addresses import mac_bytes
@@ -25,7 +22,7 @@ from multicast_harness._internal.plan.types.filtering import (
     report_source,
 )
 from multicast_harness._internal.plan.types.filters import FilterKind, FilterRule, SwitchFilter
-from multicast_harness._internal.plan.types.model import Cast, End
+from multicast_harness._internal.plan.types.model import End
 
 
 def filter_hop(case: TracedDatagram, came_in: End, port: str) -> Hop | None:
@@ -71,21 +68,8 @@ def explain_partition(case: TracedDatagram, cable: DirectedLink) -> str:
 
 
 def _packet_of(case: TracedDatagram) -> Packet:
-    stream, hosts = case.stream, case.scene.hosts
-    if stream.cast is Cast.UNICAST:
-        source, target = (hosts[name].unicast_for(stream.group) for name in (case.sender, case.receiver))
-    else:
-        source, target = ip_address(case.source), stream.group
-    packet = udp_packet(
-        source,
-        target,
-        stream.port,
-        stream.hops,
-        (case.packet,),
-        source_port=stream.source_port or EPHEMERAL_PORT,
-        protocol=stream.protocol,
-    )
-    return replace(packet, message_type=case.message_type)
+    """Return the first fragment, which decides whether a switch permits the datagram."""
+    return case.to_packet(case.fragments[:1])
 
 
 def explain_filtered_reports(

@@ -13,13 +13,14 @@ from multicast_harness._internal.analysis.explanation.reasons import Evidence, p
 from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
 from multicast_harness._internal.name_matching import format_names
 from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT, udp_packet
+from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT
 from multicast_harness._internal.net.protocols.firewall.packet import (
     ICMPV6,
     IGMP,
     Direction,
     Packet,
     State,
+    is_established,
 )
 from multicast_harness._internal.plan.types.model import ActionKind, Cast, PlanHost
 from multicast_harness._internal.text import abbreviate
@@ -46,23 +47,29 @@ def drops_datagram(
 
         if problems(case.scene.hosts[name].firewall, (stream.protocol,)):
             return None
-    return _dropping_rule(case, name, direction, _datagram(case, case.receiver, state))
+    return _dropping_rule(case, name, direction, case.to_packet(case.fragments, state))
 
 
-def _datagram(case: TracedDatagram, receiver: str, state: State | None) -> Packet:
+def drops_exchange(case: TracedDatagram, name: str, direction: Direction) -> str:
+    """Return the rule that drops a datagram that may be the reply to an opposite one, or an empty string."""
     stream = case.stream
-    unicast = stream.cast is Cast.UNICAST
-    packet = udp_packet(
-        ip_address(case.source),
-        case.scene.hosts[receiver].unicast_for(stream.group) if unicast else stream.group,
-        stream.port,
-        stream.ttl,
-        (case.packet,),
-        source_port=stream.source_port or EPHEMERAL_PORT,
-        state=state,
-        protocol=stream.protocol,
-    )
-    return replace(packet, message_type=case.message_type)
+    opposite = replace(stream, port=stream.source_port or EPHEMERAL_PORT, source_port=stream.port)
+    reply = replace(case, stream=opposite, sender=case.receiver, receiver=case.sender)
+    ends = {Direction.OUT: reply.sender, Direction.IN: reply.receiver}
+    is_reply = is_established(direction, lambda step: drops_datagram(reply, ends[step], step) == "")
+    return drops_datagram(case, name, direction, State.ESTABLISHED if is_reply else None) or ""
+
+
+def drops_tool_datagram(case: TracedDatagram, name: str, direction: Direction) -> str | None:
+    """Like ``drops_datagram``, but consider that a tool's unicast datagram can belong to a connection."""
+    stream = case.stream
+    rule = drops_datagram(case, name, direction)
+    can_be_reply = stream.source_port != 0 and stream.port in {stream.source_port, EPHEMERAL_PORT}
+    # The answer to a multicast request starts a new connection.
+    answers_group = any(tool.asks_group and tool.name == stream.name for tool in case.scene.plan.tools)
+    if rule and stream.cast is Cast.UNICAST and can_be_reply and not answers_group:
+        return drops_exchange(case, name, direction)
+    return rule
 
 
 def drops_routed_datagram(case: TracedDatagram, ingress: PlanHost, egress: PlanHost, receiver: str) -> str:
@@ -79,8 +86,9 @@ def drops_routed_datagram(case: TracedDatagram, ingress: PlanHost, egress: PlanH
     firewall = RouterFirewall(plan, router, commands_at(plan, router, case.at_s))
     # The trace does not know whether a unicast datagram is a reply.
     states = (State.ESTABLISHED, State.NEW) if case.stream.cast is Cast.UNICAST else (State.NEW,)
+    case = replace(case, destination=receiver)
     for state in states:
-        packet = replace(_datagram(case, receiver, state), interface=ingress.interface, hops=case.stream.hops)
+        packet = replace(case.to_packet(case.fragments, state), interface=ingress.interface)
         try:
             verdict = firewall.evaluate(packet, egress.interface)
         except UnsupportedRuleError:

@@ -16,6 +16,7 @@ from multicast_harness._internal.analysis.explanation.firewalls import (
     drops_datagram,
     drops_queries,
     drops_reports,
+    drops_tool_datagram,
     trace_firewall,
     trace_linux_state,
 )
@@ -32,17 +33,18 @@ from multicast_harness._internal.analysis.explanation.subject import TracedDatag
 from multicast_harness._internal.analysis.observations.phrases import format_time, names
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.firewall.packet import Direction
+from multicast_harness._internal.net.protocols.fragments import SYSCTL_PREFIX
 from multicast_harness._internal.net.protocols.host_config import HostConfig, IgnoredQuery
 from multicast_harness._internal.net.protocols.snooping_config import HeaderCheck
 from multicast_harness._internal.plan.types.model import ActionKind, Cast
 from multicast_harness._internal.scenario.source.duration import text as seconds
 
 
-def sender_hop(case: TracedDatagram, number: int) -> Hop:  # noqa: PLR0911  one per obstacle
+def sender_hop(case: TracedDatagram, number: int, wire: TracedDatagram | None = None) -> Hop:  # noqa: PLR0911  one per obstacle
     """Return the first hop of an explanation, which describes whether the sender sent the datagram.
 
     ``number`` is the sequence number of the most recently scheduled datagram, or -1 if no datagram was
-    scheduled yet.
+    scheduled yet. ``wire`` is the same datagram between the interfaces that carry it.
     """
     stream, sender = case.stream, case.sender
     hop = Hop(kind=HopKind.SENDER, device=sender, port="eth0", passes=True, why=_describe_sending(case))
@@ -67,6 +69,13 @@ def sender_hop(case: TracedDatagram, number: int) -> Hop:  # noqa: PLR0911  one 
                 firewall = root_cause(f"the firewall on {sender} drops the outgoing datagram (rule: {rule})")
             why = f"could not send the datagram because the kernel returned an error: {error}"
             return _stopped_hop(case, hop, why, firewall or linux)
+    # A tool does not record its send errors.
+    wire = wire or case
+    program = case.program
+    if program and (rule := drops_tool_datagram(wire, wire.sender, Direction.OUT)):
+        return _stopped_hop(case, hop, f"drops the outgoing datagram in its firewall (rule: {rule})")
+    if program == "omping" and stream.cast is Cast.UNICAST and not flow.sent:
+        return hop  # omping sends no query until the peer has answered its unrecorded initial message.
     if not was_sent and flow.sent and number >= flow.sent[-1][1]:
         last = format_time(stream.sent_at(flow.sent[-1][1] - 1))
         return _stopped_hop(case, hop, f"sent its last datagram at about {last}")
@@ -112,8 +121,7 @@ def _describe_sending(case: TracedDatagram) -> str:
     mtu = case.scene.hosts[case.sender].mtu
     parts = f", in fragments of at most {mtu} bytes" if whole > mtu else ""
     target = case.group if stream.cast is Cast.MULTICAST else f"{case.receiver} by unicast"
-    tools = (tool for tool in case.scene.plan.tools if tool.name == stream.name)
-    if parts and any(tool.program == "corosync" for tool in tools):  # Totem divides long messages itself
+    if parts and case.program == "corosync":  # Totem divides long messages itself
         return f"sends a message to {target}, in several packets"
     return f"sends a packet of {whole} bytes to {target}{parts}"
 
@@ -131,8 +139,10 @@ def receiver_hop(case: TracedDatagram, *, unwanted: str, reached: bool, delivere
         return _stopped_hop(case, hop, flooded if delivered else unwanted)
     if elsewhere := explain_reverse_path_drop(case, case.source):
         return _stopped_hop(case, hop, f"drops the datagram because {elsewhere}")
-    rule = drops_datagram(case, host.name, Direction.IN)
+    rule = drops_tool_datagram(case, host.name, Direction.IN)
     why = f"drops the datagram in its firewall (rule: {rule})" if rule else _describe_pause(case, host.name)
+    if not why and delivered is False:
+        why = _describe_full_reassembly(case)
     if why:
         return _stopped_hop(case, hop, why)
     if reached and delivered is False and rule is None:
@@ -143,6 +153,20 @@ def receiver_hop(case: TracedDatagram, *, unwanted: str, reached: bool, delivere
     member = f"has been a member of {case.group} {case.since(since_s)}"
     why = "is listening" if case.stream.cast is Cast.UNICAST or case.is_broadcast else member
     return Hop(kind=hop.kind, device=hop.device, port=hop.port, passes=True, why=why)
+
+
+def _describe_full_reassembly(case: TracedDatagram) -> str:
+    """State that the receiver has no memory for the datagram's fragments. Return "" if it has."""
+    history, version = case.scene.history, case.stream.group.version
+    changes = history.reassembly.get((case.scene.hosts[case.receiver].owner, version), ())
+    earlier = [change for change in changes if change.at_s <= case.at_s + history.guard_s]
+    if not earlier or not earlier[-1].full or len(case.fragments) == 1:
+        return ""
+    prefix = SYSCTL_PREFIX[version]
+    return (
+        f"drops the fragments because its reassembly memory ({prefix}_high_thresh) is full of datagrams that "
+        f"lost a fragment earlier and have not timed out yet ({prefix}_time)"
+    )
 
 
 def explain_reverse_path_drop(case: TracedDatagram, source: str) -> str:

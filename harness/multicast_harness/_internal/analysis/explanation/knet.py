@@ -9,12 +9,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.analysis.explanation.firewalls import drops_datagram, trace_linux_state
+from multicast_harness._internal.analysis.explanation.firewalls import drops_exchange, trace_linux_state
+from multicast_harness._internal.analysis.explanation.hosts import explain_reverse_path_drop
 from multicast_harness._internal.analysis.explanation.model import Hop, HopKind
 from multicast_harness._internal.analysis.explanation.reasons import sentences
 from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
 from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.net.protocols.firewall.packet import Direction, State, is_established
+from multicast_harness._internal.net.protocols.firewall.packet import Direction
 from multicast_harness._internal.net.protocols.knet.config import IP_AND_UDP, smallest_data_mtu
 from multicast_harness._internal.net.wire.knet import DATA_HEADER, LARGEST_HEADER, Crypto
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
@@ -217,7 +218,7 @@ class KnetTracer:
         mtu = packet.scene.hosts[packet.sender].mtu
         if size > mtu and not trace_linux_state(packet, node):
             return f"cannot send a packet of {size} bytes, because its interface has an MTU of {mtu}"
-        rule = _firewall_rule(packet, packet.sender, Direction.OUT)
+        rule = drops_exchange(packet, packet.sender, Direction.OUT)
         return (
             rule and f"drops outgoing packets to UDP port {packet.stream.port} in its firewall (rule: {rule})"
         )
@@ -225,7 +226,9 @@ class KnetTracer:
     def _why_not_received(self, packet: TracedDatagram, node: str) -> str:
         if stopped := self._why_not_running(node, packet.at_s):
             return stopped
-        rule = _firewall_rule(packet, packet.receiver, Direction.IN)
+        if elsewhere := explain_reverse_path_drop(packet, packet.source):
+            return f"drops the packet because {elsewhere}"
+        rule = drops_exchange(packet, packet.receiver, Direction.IN)
         return (
             rule
             and f"drops incoming packets for UDP port {packet.stream.port} in its firewall (rule: {rule})"
@@ -251,11 +254,3 @@ class KnetTracer:
 
 def _is_impaired(trace: LinkTrace) -> bool:
     return any(hop.kind is HopKind.CABLE and hop.cause for hop in trace.hops)
-
-
-def _firewall_rule(packet: TracedDatagram, host: str, direction: Direction) -> str:
-    """Return the rule that drops a packet at a host, or an empty string."""
-    reply = replace(packet, sender=packet.receiver, receiver=packet.sender)
-    ends = {Direction.OUT: reply.sender, Direction.IN: reply.receiver}
-    is_reply = is_established(direction, lambda step: drops_datagram(reply, ends[step], step) == "")
-    return drops_datagram(packet, host, direction, State.ESTABLISHED if is_reply else None) or ""

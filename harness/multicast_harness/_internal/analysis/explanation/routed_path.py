@@ -42,7 +42,7 @@ def networks(case: TracedDatagram) -> tuple[tuple[TracedDatagram, RouterCrossing
     found: list[tuple[TracedDatagram, RouterCrossing | None]] = []
     here = case
     for crossing in _crossings(case):
-        found.append((replace(here, receiver=crossing.heard.name), crossing))
+        found.append((replace(here, receiver=crossing.heard.name, destination=case.receiver), crossing))
         stream = here.stream if case.stream.cast is Cast.UNICAST else _decrement_ttl(here)
         here = replace(here, stream=stream, enters_at=crossing.out.name)
     return (*found, (here, None))

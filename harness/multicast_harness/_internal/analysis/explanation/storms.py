@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from multicast_harness._internal.analysis.explanation import rules
 from multicast_harness._internal.analysis.explanation.path import path_between
 from multicast_harness._internal.analysis.explanation.reasons import Evidence, root_cause
 from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
 from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.storm_control import PortLimit
 from multicast_harness._internal.plan.types.model import Cast, End, PlanStream
 
 
@@ -21,11 +24,16 @@ def trace_storm_control(case: TracedDatagram, end: End) -> Evidence:
     limit = next((port_limit.rate_per_s for port_limit in limits if port_limit.port == end.port), None)
     if limit is None or case.stream.cast is not Cast.MULTICAST:
         return ""
-    comes_s = sum(_comes_in(case, stream, end) for stream in case.scene.plan.streams)
-    if comes_s <= limit and not case.scene.plan.tools:
+    counts = [(_comes_in(case, stream, end), stream.period_s) for stream in case.scene.plan.streams]
+    comes_s = sum(count / period_s for count, period_s in counts)
+    burst = sum(count for count, _ in counts)
+    exceeds_burst = burst > PortLimit(port=end.port, rate_per_s=limit).burst
+    if comes_s <= limit and not exceeds_burst and not case.scene.plan.tools:
         return ""
     place = case.towards(end.device, end.port)
-    if comes_s <= limit:
+    if comes_s <= limit and exceeds_burst:
+        load = f"{burst} packets can arrive at once, so the excess is dropped"
+    elif comes_s <= limit:
         load = f"the streams send {comes_s:g} per second, and probe traffic may exceed the limit"
     else:
         load = f"{comes_s:g} arrive per second, so the excess is dropped"
@@ -36,9 +44,15 @@ def trace_storm_control(case: TracedDatagram, end: End) -> Evidence:
     )
 
 
-def _comes_in(case: TracedDatagram, stream: PlanStream, end: End) -> float:
-    """Return the number of a stream's datagrams that enter a switch port per second."""
+def _comes_in(case: TracedDatagram, stream: PlanStream, end: End) -> int:
+    """Return the number of a stream's packets and fragments that enter a switch port in each period."""
     if stream.cast is not Cast.MULTICAST or not stream.start_s <= case.at_s < stream.stop_s:
-        return 0.0
-    ways = (path_between(case.scene, sender, end.device, case.at_s) for sender in stream.senders)
-    return sum(bool(way) and way[-1].far == end for way in ways) / stream.period_s
+        return 0
+    count = 0
+    for sender in stream.senders:
+        path = path_between(case.scene, sender, end.device, case.at_s)
+        if not path and case.enters_at:  # The sender is behind a router.
+            path = path_between(case.scene, case.enters_at, end.device, case.at_s)
+        if path and path[-1].far == end:
+            count += len(replace(case, stream=stream, sender=sender).fragments)
+    return count

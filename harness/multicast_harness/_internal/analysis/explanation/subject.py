@@ -6,7 +6,7 @@ modules derive the reasons from these facts.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum
 
@@ -20,6 +20,9 @@ from multicast_harness._internal.analysis.explanation.steps import Step
 from multicast_harness._internal.analysis.observations.model import Igmp, TableUpdate
 from multicast_harness._internal.analysis.observations.phrases import format_time
 from multicast_harness._internal.analysis.observations.switch_log import Tables
+from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT, udp_packet
+from multicast_harness._internal.net.protocols.firewall.packet import Packet, State
+from multicast_harness._internal.net.protocols.fragments import packet_sizes
 from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
 from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness._internal.net.wire.igmp import ALL_HOSTS, ALL_V3_ROUTERS
@@ -65,6 +68,8 @@ class TracedDatagram:
 
     The field is empty in the sender's own network.
     """
+    destination: str = ""
+    """The final receiver, if ``receiver`` is the interface of a router on the path."""
     tracer: Callable[[TracedDatagram], Iterator[Hop]] | None = None
     """A callback that yields the hops of a datagram, used to trace the outer packet of a VXLAN.
 
@@ -108,6 +113,40 @@ class TracedDatagram:
         """Return the size in bytes of the IP packet, or of its largest fragment."""
         whole = self.stream.size + HEADER_BYTES[self.stream.group.version]
         return min(whole, self.scene.hosts[self.sender].mtu)
+
+    @property
+    def program(self) -> str:
+        """Return the program that sends the datagram, or an empty string for a plain stream."""
+        return next((tool.program for tool in self.scene.plan.tools if tool.name == self.stream.name), "")
+
+    @property
+    def fragments(self) -> tuple[int, ...]:
+        """Return the sizes of the datagram's IP packets. Corosync divides its long messages itself."""
+        if self.program == "corosync":
+            return (self.packet,)
+        return packet_sizes(self.stream.size, self.scene.hosts[self.sender].mtu, self.stream.group.version)
+
+    def to_packet(self, sizes: Sequence[int], state: State | None = None) -> Packet:
+        """Return the datagram as a filter sees it, in IP packets of the given sizes."""
+        stream, hosts = self.stream, self.scene.hosts
+        if stream.cast is Cast.UNICAST:
+            source, target = (
+                hosts[name].unicast_for(stream.group)
+                for name in (self.sender, self.destination or self.receiver)
+            )
+        else:
+            source, target = hosts[self.sender].address_for(stream.group), stream.group
+        packet = udp_packet(
+            source,
+            target,
+            stream.port,
+            stream.hops,
+            sizes,
+            source_port=stream.source_port or EPHEMERAL_PORT,
+            state=state,
+            protocol=stream.protocol,
+        )
+        return replace(packet, message_type=self.message_type)
 
     @property
     def frames(self) -> Frames:

@@ -68,7 +68,7 @@ if TYPE_CHECKING:
     from multicast_harness._internal.analysis.explanation.knet import KnetTracer
     from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 
-_NO_CAUSE = "The cause is unknown: according to the run's records, every hop forwards the datagram."
+NO_CAUSE = "The cause is unknown: according to the run's records, every hop forwards the datagram."
 _TAG = 4
 """The number of bytes by which a received frame may exceed the interface's MTU.
 
@@ -309,8 +309,8 @@ def _reaches(hops: tuple[Hop, ...], *, receiver_too: bool = False) -> bool:
 
 
 def _hops(case: TracedDatagram, number: int, delivered: bool | None) -> tuple[Hop, ...]:
-    hops = [sender_hop(case, number)]
     between = _between_cluster_interfaces(case)
+    hops = [sender_hop(case, number, between)]
     hops += hops_between(between)
     reached = _reaches(tuple(hops))
     unwanted = explain_not_wanted(case)
@@ -541,7 +541,7 @@ def _summary(case: TracedDatagram, hops: tuple[Hop, ...], delivered: bool | None
     if delivered is False:
         return sentences(
             case.scene,
-            *(("the cause is unknown", *unknown) if unknown else (linux or _NO_CAUSE,)),
+            *(("the cause is unknown", *unknown) if unknown else (linux or NO_CAUSE,)),
             "" if unknown else changes,
             "This host had dropped or delayed frames earlier in the run."
             if case.scene.history.impaired_until(case.at_s)

@@ -7,9 +7,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from multicast_harness._internal.analysis.explanation.firewalls import drops_datagram
+from multicast_harness._internal.analysis.explanation.hosts import explain_reverse_path_drop
 from multicast_harness._internal.analysis.explanation.model import Hop, HopKind
 from multicast_harness._internal.analysis.explanation.reasons import Evidence, root_cause, sentences
 from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
+from multicast_harness._internal.net.protocols.firewall.packet import Direction
 from multicast_harness._internal.plan.types.model import Cast, PlanVxlan
 
 _BY_GROUP = "RFC 7348 section 4.2"
@@ -103,5 +106,32 @@ def _underlay_drop(
         return Hop(kind=HopKind.RECEIVER, device=receiver, passes=False, why=why, cause=f"{receiver} {why}.")
     if case.tracer is None:
         return None
-    carrier = replace(case, stream=stream, sender=hosts[came_in], receiver=receiver, enters_at="")
-    return next((hop for hop in case.tracer(carrier) if not hop.passes), None)
+    carrier = replace(
+        case,
+        stream=stream,
+        sender=hosts[came_in],
+        receiver=receiver,
+        enters_at="",
+        destination="",
+        message_type=None,
+        is_arp=False,
+    )
+    hops = (
+        _endpoint_hop(carrier, Direction.OUT),
+        *case.tracer(carrier),
+        _endpoint_hop(carrier, Direction.IN),
+    )
+    return next((hop for hop in hops if not hop.passes), None)
+
+
+def _endpoint_hop(carrier: TracedDatagram, direction: Direction) -> Hop:
+    """Return the decision of a hypervisor's own filters about the outer packet."""
+    is_incoming = direction is Direction.IN
+    kind, host = (HopKind.RECEIVER, carrier.receiver) if is_incoming else (HopKind.SENDER, carrier.sender)
+    if is_incoming and (elsewhere := explain_reverse_path_drop(carrier, carrier.source)):
+        why = f"drops the outer packet because {elsewhere}"
+    elif rule := drops_datagram(carrier, host, direction):
+        why = f"drops the outer packet in its firewall (rule: {rule})"
+    else:
+        return Hop(kind=kind, device=host, passes=True, why="")
+    return Hop(kind=kind, device=host, passes=False, why=why, cause=f"{host} {why}.")

@@ -31,6 +31,7 @@ from multicast_harness._internal.analysis.observations.model import (
     ProgramRecord,
     Queried,
     QueueLoad,
+    ReassemblyState,
     Record,
     Remark,
     Sent,
@@ -106,6 +107,8 @@ class History:
         self.connections = ConnectionLog()
         self.port_states: list[PortState] = []
         self.queue_loads: list[QueueLoad] = []
+        self.reassembly: dict[tuple[str, int], list[ReassemblyState]] = {}
+        """The changes of each reassembly memory, keyed by host and IP version."""
         self.userspace_routers: list[str] = []
         self.host_checks: dict[tuple[int, str, str, str], HostChecked] = {}
         """The diagnoses of host state, keyed by stream, sender, incoming and outgoing interface."""
@@ -157,6 +160,8 @@ class History:
                     self.port_states.append(record)
                 case QueueLoad():
                     self.queue_loads.append(record)
+                case ReassemblyState():
+                    self.reassembly.setdefault((record.host, record.version), []).append(record)
                 case ConnectionsProbed() | NeighbourFault():
                     self.connections.add(record)
                 case UserspaceRouting():

@@ -441,6 +441,16 @@ class QueueLoad:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class ReassemblyState:
+    """A host's reassembly memory for an IP version has become full, or has room again."""
+
+    at_s: float
+    host: str
+    version: int
+    full: bool
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class ConnectionsProbed:
     """The result of probing the ``connections`` entry ``name``. The probe began at ``at_s``.
 
@@ -573,6 +583,7 @@ Record = (
     | NodeBooted
     | PortState
     | QueueLoad
+    | ReassemblyState
     | ConnectionsProbed
     | NeighbourFault
     | HostChecked

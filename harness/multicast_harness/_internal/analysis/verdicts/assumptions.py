@@ -15,9 +15,11 @@ from multicast_harness._internal.analysis.observations.model import ClusterLost
 from multicast_harness._internal.analysis.observations.program_groups import groups_of_programs
 from multicast_harness._internal.analysis.verdicts.host_load import end_time_s
 from multicast_harness._internal.analysis.verdicts.paths import networks_until
+from multicast_harness._internal.analysis.verdicts.reassembly import reassembly_assumptions
 from multicast_harness._internal.analysis.verdicts.vendor_defaults import Domain, Evaluated
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.plan.fragmented_flows import fragmented_flows
 from multicast_harness._internal.plan.neighbours import crosses_router, resolves_neighbours, unicast_traffic
 from multicast_harness._internal.plan.types.conditional import AssumptionCondition, ConditionalAssumption
 from multicast_harness._internal.plan.types.implementations import Made
@@ -61,6 +63,7 @@ class Selector:
     def __init__(self, history: History) -> None:
         self._history = history
         self._plan = history.plan
+        self._fragmented = tuple(fragmented_flows(self._plan))
         self._domains: dict[tuple[Evaluated, str], Domain] = {}
 
     def assumptions(self, expectation: Expectation) -> tuple[Assumption, ...]:
@@ -82,7 +85,11 @@ class Selector:
                 and self._holds(item.condition, tool, expectation)
             )
 
-        selected = (item.assumption for item in candidates if holds(item))
+        selected = [item.assumption for item in candidates if holds(item)]
+        if self._fragmented and (subject := getattr(expectation, "subject", None)) is not None:
+            selected += reassembly_assumptions(
+                self._history, subject, self._fragmented, is_predicted=self._is_predicted
+            )
         return tuple(dict.fromkeys((*selected, *self._bypassed_routers(end_time_s(expectation)))))
 
     def _bypassed_routers(self, until_s: float) -> Iterator[Assumption]:

@@ -164,6 +164,7 @@ def _fail_if_rejected(finding: Finding, selection: Selection, hears: dict[str, f
         got=f"{finding.got}; {rejected.got}",
         conclusion=finding.conclusion or rejected.conclusion,
         cause=rejected.cause,
+        rejected=refused[0],
         only_lost=False,
     )
 

@@ -7,12 +7,12 @@ and turns the finding into a verdict.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from multicast_harness._internal.analysis.verdicts import phrases
 from multicast_harness._internal.analysis.verdicts.conclusions import delivery_conclusion
 from multicast_harness._internal.analysis.verdicts.model import Matrix, NodeFencing, Reception, Status
-from multicast_harness._internal.analysis.verdicts.pairs import Selection, Violation
+from multicast_harness._internal.analysis.verdicts.pairs import Selection, SilentSender, Violation
 from multicast_harness._internal.plan.types.model import Audience, Subject
 
 _AUDIENCES = {
@@ -49,6 +49,8 @@ class Finding:
     fencing: tuple[NodeFencing, ...] = ()
     longest_pause_s: float | None = None
     activity: tuple[str, ...] = ()
+    rejected: SilentSender | None = None
+    """A sender whose datagrams the kernel rejected."""
 
 
 def rejected_by_kernel(senders: tuple[str, ...], error: str, expected: str) -> Finding:
@@ -75,7 +77,7 @@ def finding_without_data(
     silent = [source for source in selection.silent if source.error]
     if silent and demands:
         senders = tuple(dict.fromkeys(source.sender for source in silent))
-        return rejected_by_kernel(senders, silent[0].error, expected)
+        return replace(rejected_by_kernel(senders, silent[0].error, expected), rejected=silent[0])
     span = phrases.window(subject.from_s, subject.until_s)
     if not selection.due:
         got = f"no datagrams were scheduled {span}, so there is nothing to evaluate"

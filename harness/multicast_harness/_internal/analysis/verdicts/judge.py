@@ -44,6 +44,7 @@ from multicast_harness._internal.analysis.verdicts.reports import evaluate_repor
 from multicast_harness._internal.analysis.verdicts.silence import evaluate_silence
 from multicast_harness._internal.analysis.verdicts.switch_tables import evaluate_tables, evaluated_protocols
 from multicast_harness._internal.analysis.verdicts.timing import evaluate_recovery, evaluate_stop
+from multicast_harness._internal.plan.fragmented_flows import fragmented_flows
 from multicast_harness._internal.plan.types.model import (
     Expectation,
     ExpectCluster,
@@ -86,7 +87,8 @@ def judge(
 def judge_history(history: History, expectations: Sequence[Expectation]) -> tuple[Verdict, ...]:
     """Evaluate expectations in order against an existing ``History``."""
     verdicts = tuple(_verdict(history, expectation) for expectation in expectations)
-    if not history.plan.conditional_assumptions and not history.userspace_routers:
+    plan = history.plan
+    if not (plan.conditional_assumptions or history.userspace_routers or any(fragmented_flows(plan))):
         return verdicts
     from multicast_harness._internal.analysis.verdicts.assumptions import Selector  # noqa: PLC0415  many plans have none
 
@@ -123,9 +125,15 @@ def _verdict(history: History, expectation: Expectation) -> Verdict:
         status, machine = Status.INCONCLUSIVE, f"{doubt}, so the result is inconclusive"
     first, cause = finding.first, finding.cause
     explanation: Explanation | None = None
+    if finding.rejected is not None:
+        from multicast_harness._internal.analysis.verdicts.causes import explain_rejection  # noqa: PLC0415  only needed for failures
+
+        cause = f"{explain_rejection(history, finding.rejected)} {cause}".lstrip()
     if first is not None:
-        explanation = _explained(history, first)
-        cause = f"{explanation.summary} {cause}".rstrip()
+        from multicast_harness._internal.analysis.verdicts.causes import combine_causes, explain_violation  # noqa: PLC0415
+
+        explanation = explain_violation(history, first)
+        cause = combine_causes(explanation, cause)
     elif isinstance(expectation, ExpectTables) and finding.status is not Status.PASSED:
         cause = _cause_of_tables(history, expectation)
     return Verdict(
@@ -230,28 +238,6 @@ def _host_interference(history: History, expectation: Expectation, finding: Find
             return ""
         case _:
             assert_never(finding.status)
-
-
-def _explained(history: History, first: Violation) -> Explanation:
-    """Explain the first datagram that violates the expectation, or the following datagram.
-
-    If a datagram is lost just as a switch's tables change, the explanation uses the tables after the change.
-    """
-    from multicast_harness._internal.analysis.explanation import explain  # noqa: PLC0415  only needed for failures
-
-    pair, stream = first.pair, first.pair.stream
-    found = explain(history, stream, pair.sender, pair.receiver, first.at_s)
-    left_s = history.members.left_s(stream.number, pair.receiver)
-    if found.delivered and not first.arrived and left_s <= first.at_s:  # it reached only the interface
-        summary = (
-            f"{pair.receiver} has left {stream.group}, so its application does not receive the datagram."
-        )
-        return replace(found, summary=summary)
-    after_s = stream.sent_at(first.number + 1)
-    if first.arrived or not found.passes or after_s >= min(stream.stop_s, history.known_until_s):
-        return found
-    after = explain(history, stream, pair.sender, pair.receiver, after_s)
-    return found if after.delivered or after.passes else after
 
 
 def _wrong(first: Violation) -> OffendingDatagram:

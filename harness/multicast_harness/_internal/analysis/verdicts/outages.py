@@ -71,6 +71,19 @@ class Check:
 
 def evaluate_with_outages(history: History, expectation: ExpectCluster, slack_s: float = 0.0) -> Finding:
     """Evaluate all parts of a cluster expectation: membership, quorum, pauses, fencing and links."""
+    finding = _evaluate_parts(history, expectation, slack_s)
+    plan = history.plan
+    if finding.status is not Status.FAILED or not (
+        plan.linux_hosts or any(host.firewall for host in plan.hosts)
+    ):
+        return finding
+    from multicast_harness._internal.analysis.explanation.own_token import explain_own_token  # noqa: PLC0415  only needed for failures
+
+    own_token = explain_own_token(history, _cluster(history, expectation), expectation.at_s)
+    return replace(finding, cause=f"{finding.cause} {own_token}".strip())
+
+
+def _evaluate_parts(history: History, expectation: ExpectCluster, slack_s: float) -> Finding:
     finding = evaluate_cluster(history, expectation, slack_s)
     cluster = _cluster(history, expectation)
     checks = list(_checks(history, expectation, cluster, slack_s))

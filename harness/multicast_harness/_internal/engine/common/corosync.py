@@ -32,6 +32,7 @@ from multicast_harness._internal.net.protocols.totem.program import (
     RingFormed,
     RingLost,
 )
+from multicast_harness._internal.plan.neighbours import takes_unplanned_steps
 from multicast_harness._internal.plan.types.model import Plan, PlanHost
 from multicast_harness._internal.plan.workloads.cluster_pace import needs_every_rotation, totem_mtu
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
@@ -41,6 +42,8 @@ from multicast_harness._internal.site.cluster import Times
 def _program(plan: Plan, tool: PlanCorosync, host: PlanHost, chance: random.Random) -> ClusterNode:
     cluster, tool = tool, tool.on(host.name)
     ring = _ring(tool.times, len(tool.hosts))
+    if _may_lose_own_token(plan, tool, host):
+        ring = replace(ring, transmits_own_token=True, transmits_own_joins=tool.destination is None)
     return ClusterNode(
         ClusterNodeConfig(
             own=address_of(host, tool),
@@ -59,6 +62,17 @@ def _program(plan: Plan, tool: PlanCorosync, host: PlanHost, chance: random.Rand
         create_transport(plan, tool, host.name, ring.token_s, chance),
         create_quorum(plan, cluster, host.name),
     )
+
+
+def _may_lose_own_token(plan: Plan, tool: PlanCorosync, host: PlanHost) -> bool:
+    """Return whether a host can drop the token that a ring of one sends to its own address.
+
+    On any other host, the built-in node saves time by handling that token internally.
+    """
+    if not tool.transmits_own_token:
+        return False
+    has_rules = bool(host.firewall) or host.owner in plan.linux_hosts
+    return has_rules or bool(plan.programs) or takes_unplanned_steps(plan)
 
 
 def _ring(times: Times, nodes: int) -> TotemConfig:

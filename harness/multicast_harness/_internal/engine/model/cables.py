@@ -109,6 +109,8 @@ class Datagram:
     kind: DatagramType
     to: str = ""
     is_corrupted: bool = False
+    lost_fragments: frozenset[int] = frozenset()
+    """The positions of the lost fragments. The others travel on, and occupy the receiver's memory."""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -275,11 +277,25 @@ class LinkEnd:
             if datagram.kind.protocol != UDP:
                 return
             datagram = replace(datagram, is_corrupted=True)
-        arrivals = [self._moments(traits, traits.size + ETHERNET_HEADER) for traits in packets]
-        receive = self.far.receive_data
-        copies = list(zip(*arrivals, strict=False))  # no complete copy if any packet is lost
-        for moments in copies if len(arrivals) == 1 else copies[:1]:
-            self._deliver(max(moments), partial(receive, self.far_port, datagram))
+        if len(packets) > 1:
+            self._carry_fragments(datagram, packets, self.far)
+            return
+        for out_s in self._moments(packets[0], packets[0].size + ETHERNET_HEADER):
+            self._deliver(out_s, partial(self.far.receive_data, self.far_port, datagram))
+
+    def _carry_fragments(self, datagram: Datagram, packets: tuple[FrameTraits, ...], far: Receiver) -> None:
+        lost = set(datagram.lost_fragments)
+        last_s = self._agenda.now
+        for position, traits in enumerate(packets):
+            if position in lost:
+                continue
+            if moments := self._moments(traits, traits.size + ETHERNET_HEADER):
+                last_s = max(last_s, moments[0])
+            else:
+                lost.add(position)
+        if len(lost) < len(packets):
+            rest = replace(datagram, lost_fragments=frozenset(lost)) if lost else datagram
+            self._deliver(last_s, partial(far.receive_data, self.far_port, rest))
 
     def _moments(self, traits: FrameTraits, length: int) -> tuple[float, ...]:
         if self._chance is None or self._holds is None:

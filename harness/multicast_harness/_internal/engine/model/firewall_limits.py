@@ -9,7 +9,13 @@ from functools import lru_cache
 from multicast_harness._internal.errors import Problem, ScenarioError
 from multicast_harness._internal.net.protocols.firewall.host import HostFirewall, problems
 from multicast_harness._internal.net.protocols.firewall.loading import load_ruleset
-from multicast_harness._internal.net.protocols.firewall.packet import INTERFACE, Direction, OwnAddress, Packet
+from multicast_harness._internal.net.protocols.firewall.packet import (
+    INTERFACE,
+    LOOPBACK,
+    Direction,
+    OwnAddress,
+    Packet,
+)
 from multicast_harness._internal.net.protocols.firewall.rules import MAX_RULES, TooManyRulesError
 from multicast_harness._internal.plan.types.model import FirewallCommand, Plan, PlanHost
 
@@ -46,7 +52,8 @@ class InterfaceFirewall:
 
     def passes(self, direction: Direction, packet: Packet) -> bool:
         """Return whether a packet passes. Raises ScenarioError if the evaluation exceeds its limit."""
-        packet = replace(packet, interface=self._host.interface)
+        if packet.interface != LOOPBACK:
+            packet = replace(packet, interface=self._host.interface)
         try:
             return self._rules is None or self._rules.evaluate(direction, packet).passes
         except TooManyRulesError:

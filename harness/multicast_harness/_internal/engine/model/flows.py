@@ -20,10 +20,12 @@ from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.engine.model.cables import DatagramType, LinkEnd, StreamDatagram
 from multicast_harness._internal.engine.model.event_queue import EventQueue
 from multicast_harness._internal.engine.model.hosts import Host
-from multicast_harness._internal.engine.model.paths import Paths, Reached, packet_sizes
+from multicast_harness._internal.engine.model.paths import Paths, Reached
+from multicast_harness._internal.engine.model.reassembly import Reassembly
 from multicast_harness._internal.engine.model.switches import Switch
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT
+from multicast_harness._internal.net.protocols.fragments import packet_sizes
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.impairment import FrameKind, kinds_of
 from multicast_harness._internal.plan.types.model import ROUNDING, Cast, Plan, PlanHost, PlanStream
@@ -84,8 +86,9 @@ class Flows:
         self, plan: Plan, agenda: EventQueue, switches: dict[str, Switch], hosts: dict[str, Host], emit: Emit
     ) -> None:
         self.paths = Paths(switches, hosts)
-        self.impaired: list[LinkEnd | Switch] = []
-        """The link ends with impairments and the switches with storm control, which may drop frames."""
+        self.reassembly = Reassembly(agenda, emit, self.update_simulation_modes)
+        self.impaired: list[LinkEnd | Switch | Reassembly] = []
+        """The impaired link ends, switches with storm control and reassembly memory that may drop frames."""
         self.wanted: set[tuple[Address, int]] = set()
         """The (group, port) pairs of the streams that a probe program listens to.
 
@@ -180,6 +183,8 @@ class Flows:
         self.changing_all()
         controlling = (switch for switch in self._switches.values() if switch.controls_storms)
         self.impaired = [*self._impaired_ends(), *controlling]
+        if self.reassembly.is_nearly_full:
+            self.impaired.append(self.reassembly)
         for flow in self._flows:
             wanted = flow.stream.cast is Cast.MULTICAST and (flow.kind.group, flow.kind.port) in self.wanted
             alone = wanted or any(end.chancy(flow.kind) for end in self.impaired)

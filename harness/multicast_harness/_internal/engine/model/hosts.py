@@ -30,7 +30,7 @@ from multicast_harness._internal.net.protocols.effects import (
     TableChange,
 )
 from multicast_harness._internal.net.protocols.firewall.frames import packet_from_frame, udp_packet
-from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet, State
+from multicast_harness._internal.net.protocols.firewall.packet import LOOPBACK, Direction, Packet, State
 from multicast_harness._internal.net.protocols.host import NO_SOURCE, MembershipHost
 from multicast_harness._internal.net.protocols.host_config import HostConfig
 from multicast_harness._internal.net.protocols.interface_state import InterfaceFilters
@@ -438,6 +438,8 @@ class Host:
             state=state,
             protocol=kind.protocol,
         )
+        if packet.source == destination:  # The reverse path filter does not apply to the loopback interface.
+            return self._firewall is None or self._firewall(direction, replace(packet, interface=LOOPBACK))
         return self.lets_pass(direction, packet)
 
     def lets_pass(self, direction: Direction, packet: Packet) -> bool:

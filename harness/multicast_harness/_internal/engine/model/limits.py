@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from multicast_harness._internal.name_matching import format_names
+from multicast_harness._internal.net.protocols.firewall.packet import LOOPBACK
 from multicast_harness._internal.plan.types.model import FirewallCommand, Plan, PlanHost
 
 
@@ -102,8 +103,19 @@ def _firewalls(plan: Plan) -> Iterator[str]:
     protocols = tuple({stream.protocol for stream in plan.streams if not stream.is_udp})
     for commands, hosts in carriers.items():
         interfaces = tuple(sorted({host.interface for host in hosts}))
+        if any(_sends_token_to_itself(plan, host.name) for host in hosts):
+            interfaces += (LOOPBACK,)
         for problem in unsupported_rules(commands, protocols, interfaces, ip_versions(plan)):
             yield f"{hosts[0].name}: the model {problem}; run the scenario in a lab with --backend netns"
+
+
+def _sends_token_to_itself(plan: Plan, host: str) -> bool:
+    if not plan.tools:
+        return False
+    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
+
+    clusters = (tool for tool in plan.tools if isinstance(tool, PlanCorosync))
+    return any(host in cluster.hosts and cluster.on(host).transmits_own_token for cluster in clusters)
 
 
 def _random_vxlan_underlays(plan: Plan) -> Iterator[str]:

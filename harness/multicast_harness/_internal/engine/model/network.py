@@ -148,6 +148,8 @@ class Network:
             self._route(host.name, datagram)
             if datagram.to not in {"", host.name}:
                 return
+        if len(datagram.kind.sizes) > 1 and not self.flows.reassembly.reassemble(host, datagram):
+            return
         if isinstance(datagram, StreamDatagram):
             self.flows.arrived(host, datagram)
             self.udp.of_stream(host, datagram)

@@ -20,10 +20,6 @@ from multicast_harness._internal.plan.types.routing import Routing
 if TYPE_CHECKING:
     from multicast_harness._internal.engine.model.router_firewalls import ForwardFilter
 
-_UDP_HEADER = 8
-_IPV4_HEADER, _IPV6_HEADER, _FRAGMENT_HEADER = 20, 40, 8
-_FRAGMENT_UNIT = 8
-
 _MIN_FORWARDING_TTL = 2
 """The minimum TTL that a packet needs to be forwarded by a router.
 
@@ -203,18 +199,3 @@ class Paths:
 def _routed(kind: DatagramType, to: FrameKind, router: str) -> DatagramType:
     hops = kind.hops - 1
     return replace(kind, hops=hops, kinds=kinds_of(to, hops), router=router)
-
-
-def packet_sizes(payload: int, mtu: int, version: int) -> tuple[int, ...]:
-    """Return the sizes of the IP packets for a UDP payload (RFC 791 section 3.2, RFC 8200 section 4.5)."""
-    header = _IPV4_HEADER if version == 4 else _IPV6_HEADER
-    left = payload + _UDP_HEADER
-    if header + left <= mtu:
-        return (header + left,)
-    header += 0 if version == 4 else _FRAGMENT_HEADER
-    most = (mtu - header) // _FRAGMENT_UNIT * _FRAGMENT_UNIT
-    sizes = []
-    while left > mtu - header:
-        sizes.append(header + most)
-        left -= most
-    return (*sizes, header + left)

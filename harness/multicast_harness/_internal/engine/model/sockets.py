@@ -138,6 +138,8 @@ class DatagramPath:
     """The datagram's properties on arrival at each host that lies behind a router, keyed by host name."""
     takers_at: dict[str, Recipients] = field(default_factory=dict)
     rulings: dict[tuple[str, Direction, State | None], bool] = field(default_factory=dict)
+    loopback_state: State = State.NEW
+    """The conntrack state of the latest datagram that the host sent to its own address."""
 
     def kind_at(self, host: str) -> DatagramType:
         """Return the properties of the datagrams as they arrive at a host."""

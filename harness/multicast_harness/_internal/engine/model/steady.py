@@ -82,7 +82,7 @@ class ClusterSkipper:
             if isinstance(place, LinkEnd):
                 if not all(impairment.is_repeatable for impairment in self._applicable(place.impairments)):
                     return False
-            elif self._groups:  # a switch with storm control
+            elif self._groups or place is self._flows.reassembly:  # storm control limits only multicast
                 return False
         return True
 

@@ -9,6 +9,7 @@ the switch learns router ports from PIM.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
+from dataclasses import replace
 
 from multicast_harness._internal.engine.common.protocol_records import Journal
 from multicast_harness._internal.engine.common.snooping_driver import ProtocolPlane, SnoopingDriver
@@ -119,17 +120,22 @@ class Switch(SnoopingDriver):
         """
         return self.controls_storms and FrameKind.MULTICAST in kind.kinds
 
-    def _admits(self, port: str, kind: DatagramType) -> bool:
-        """Return whether storm control lets a datagram enter a port.
+    def _admit(self, port: str, datagram: Datagram) -> Datagram | None:
+        """Return the part of a datagram that storm control lets enter a port, or None if it drops all of it.
 
-        Each fragment counts towards the rate limit, and the datagram is admitted only if every fragment is
-        admitted.
+        Each fragment counts towards the rate limit.
         """
-        budget = self._budgets.get(port) if FrameKind.MULTICAST in kind.kinds else None
+        budget = self._budgets.get(port) if FrameKind.MULTICAST in datagram.kind.kinds else None
         if budget is None:
-            return True
-        taken = [budget.try_consume(self._agenda.now) for _ in kind.sizes]
-        return all(taken)
+            return datagram
+        count = len(datagram.kind.sizes)
+        lost = set(datagram.lost_fragments)
+        for position in range(count):
+            if position not in lost and not budget.try_consume(self._agenda.now):
+                lost.add(position)
+        if len(lost) == count:
+            return None
+        return replace(datagram, lost_fragments=frozenset(lost)) if lost else datagram
 
     def _send(self, sends: Iterable[Send]) -> None:
         for send in sends:
@@ -227,11 +233,12 @@ class Switch(SnoopingDriver):
             if end is not None and self.forwards(port, end.port, datagram.kind):
                 end.carry_data(datagram)
             return
-        if not self._admits(port, datagram.kind):
+        admitted = self._admit(port, datagram)
+        if admitted is None:
             return
         for end in self._egress_ends(port, datagram.kind):
             if self.forwards(port, end.port, datagram.kind):
-                end.carry_data(datagram)
+                end.carry_data(admitted)
 
     def _egress_ends(self, port: str, kind: DatagramType) -> tuple[LinkEnd, ...]:
         """Return the egress link ends for datagrams of the given type.

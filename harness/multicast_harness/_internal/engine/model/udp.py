@@ -2,7 +2,7 @@
 
 The path from a socket to an endpoint is computed once and cached until ``Flows.version`` changes. If a link
 has random impairments, each datagram is simulated individually. If a host has a firewall, each datagram is
-checked against its rules. In the model, datagrams that a host sends to its own address bypass the firewall.
+checked against its rules, even if the host sends it to its own address.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from multicast_harness._internal.engine.model.connections import Connections
 from multicast_harness._internal.engine.model.event_queue import EventQueue
 from multicast_harness._internal.engine.model.flows import Flows
 from multicast_harness._internal.engine.model.hosts import Host
-from multicast_harness._internal.engine.model.paths import Reached, packet_sizes
+from multicast_harness._internal.engine.model.paths import Reached
 from multicast_harness._internal.engine.model.sockets import (
     MAX_PAYLOAD,
     DatagramPath,
@@ -32,6 +32,7 @@ from multicast_harness._internal.engine.model.sockets import (
     main_socket_matches,
 )
 from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6, Direction, Packet, State
+from multicast_harness._internal.net.protocols.fragments import packet_sizes
 from multicast_harness._internal.net.protocols.probes.program import Endpoint, SocketSpec
 from multicast_harness._internal.net.wire import probe
 from multicast_harness._internal.net.wire.membership import Address
@@ -225,7 +226,7 @@ class Udp:
         leaves = path.to_many or not (path.stays_here or path.target is None)
         path.alone = leaves and any(end.chancy(path.kind) for end in self._flows.impaired)
         path.hosts = local if path.alone or not leaves else (*local, *self._reached(path))
-        guarded = not path.stays_here and any(host.is_guarded for host in path.hosts)
+        guarded = any(host.is_guarded for host in path.hosts)
         if path.alone or guarded or path.changed:
             return
         found = [self._recipients(host, path.to, path.sender, to_many=path.to_many) for host in path.hosts]
@@ -292,7 +293,7 @@ class Udp:
             takers.deliver(bytes(payload), sender, kind.hops)
 
     def _arrive(self, host: Host, path: DatagramPath, payload: bytes) -> None:
-        if host.is_guarded and not path.stays_here and not self._lets_in(host, path):
+        if host.is_guarded and not self._lets_in(host, path):
             return
         takers = path.takers_at.get(host.name)
         if takers is None:
@@ -327,7 +328,7 @@ class Udp:
 
     def lets_out(self, path: DatagramPath) -> bool:
         """Return whether the sender's firewall allows a datagram to be sent."""
-        return path.stays_here or self._passes(path.socket.host, Direction.OUT, path, path.sender, path.to)
+        return self._passes(path.socket.host, Direction.OUT, path, path.sender, path.to)
 
     def _lets_in(self, host: Host, path: DatagramPath) -> bool:
         return self._passes(host, Direction.IN, path, path.to, path.sender)
@@ -336,18 +337,28 @@ class Udp:
         self, host: Host, direction: Direction, path: DatagramPath, own: Endpoint, other: Endpoint
     ) -> bool:
         if path.socket.wanted.replaces_tcp:
-            return direction is Direction.OUT or host.passes_reverse_path(other.address)
+            return direction is Direction.OUT or path.stays_here or host.passes_reverse_path(other.address)
+        if path.stays_here:
+            return self._passes_loopback(host, direction, path)
         connections = self._connections[host.name]
         state = None if path.to_many else connections.state(direction, own, other)
-        key = (host.name, direction, state)
-        passes = path.rulings.get(key)
-        if passes is None:
-            passes = path.rulings[key] = host.firewall_accepts(
-                direction, path.kind_at(host.name), path.to.address, state
-            )
+        passes = _firewall_accepts(host, direction, path, state)
         if passes and state is not None and connections.passed(direction, own, other):
             self._notices.announce()
         return passes
+
+    def _passes_loopback(self, host: Host, direction: Direction, path: DatagramPath) -> bool:
+        """Evaluate a datagram to the host's own address. It arrives in the state in which it was sent."""
+        if direction is Direction.IN:
+            return _firewall_accepts(host, direction, path, path.loopback_state)
+        connections = self._connections[host.name]
+        path.loopback_state = connections.state(direction, path.sender, path.to)
+        if not _firewall_accepts(host, direction, path, path.loopback_state):
+            return False
+        # One entry serves both ends. With equal ports, each later datagram is therefore a reply.
+        connections.passed(Direction.OUT, path.sender, path.to)
+        connections.passed(Direction.IN, path.to, path.sender)
+        return True
 
     # --- ICMP errors --------------------------------------------------------------------------------------
 
@@ -383,6 +394,16 @@ class Udp:
         socket = path.socket
         if socket.is_open and (path.stays_here or socket.host.lets_pass(Direction.IN, _icmp_about(path))):
             socket.owner.refused(errno.ECONNREFUSED)
+
+
+def _firewall_accepts(host: Host, direction: Direction, path: DatagramPath, state: State | None) -> bool:
+    """Return a firewall's verdict for the datagrams of a path, and cache it."""
+    key = (host.name, direction, state)
+    passes = path.rulings.get(key)
+    if passes is None:
+        passes = host.firewall_accepts(direction, path.kind_at(host.name), path.to.address, state)
+        path.rulings[key] = passes
+    return passes
 
 
 def _source(host: Host, to: Address) -> Address:

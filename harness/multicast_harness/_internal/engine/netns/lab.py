@@ -22,6 +22,7 @@ from multicast_harness._internal.engine.common.base import Emit, Options
 from multicast_harness._internal.engine.common.priority import raised_priority
 from multicast_harness._internal.engine.common.timeline import Timeline
 from multicast_harness._internal.engine.netns.external.ports import ExternalPort
+from multicast_harness._internal.engine.netns.hosts.reassembly import ReassemblyMonitor
 from multicast_harness._internal.engine.netns.links.veth_wiring import VethWiring
 from multicast_harness._internal.engine.netns.links.wiring import MakeWiring
 from multicast_harness._internal.engine.netns.linux.namespaces import inside
@@ -106,6 +107,7 @@ class Lab:
         self._joining = InitialJoins(plan, devices, self._traffic, self._loop, self._clock, emit)
         self._tools = Probes(plan, self._loop, self._clock, emit, devices)
         self._ears = QuerySniffers(plan, self._loop, self._clock, emit, devices.enter_host)
+        self._reassembly = ReassemblyMonitor(plan, self._loop, self._clock, emit, devices.enter_host)
         self._marks = ClusterMarks(plan, devices.enter_host)
         self._bulk: list[BulkFlow] = []
         self._timeline = Timeline(plan, devices, self._traffic, emit, partial(move_address, plan, devices))
@@ -141,6 +143,7 @@ class Lab:
         self._phase("build")
         self._stack.callback(self._devices.close)
         self._devices.build()
+        self._reassembly.scale_timeouts()
         self._stack.callback(self._marks.close)
         self._marks.install()
         self._stack.callback(self._traffic.close)
@@ -199,6 +202,7 @@ class Lab:
         self._stack.callback(self._ears.close)
         self._tools.early_joins.start()
         self._ears.start()
+        self._reassembly.start()
         self._traffic.start()
         self._tools.start()
         if self._programs is not None:
@@ -333,6 +337,7 @@ class Lab:
         self._tools.allow_sources(node)
         self._ears.reopen(node)
         self._marks.install(node)
+        self._reassembly.scale_timeouts()
 
     def _open_programs(self) -> None:
         from multicast_harness._internal.engine.netns.persistent.scheduled_programs import ScheduledPrograms  # noqa: PLC0415  rarely needed

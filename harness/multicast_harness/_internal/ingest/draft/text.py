@@ -5,7 +5,9 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from pathlib import Path
 
+from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.ingest.draft.bonds import _HASHING_MODES
 from multicast_harness._internal.ingest.draft.model import (
     Draft,
@@ -14,6 +16,8 @@ from multicast_harness._internal.ingest.draft.model import (
     DraftSwitch,
     ScenarioValue,
 )
+from multicast_harness._internal.scenario.cluster_config.cmap import ip_version_of
+from multicast_harness._internal.scenario.cluster_config.read import read
 from multicast_harness._internal.scenario.cluster_config.redaction import without_secrets
 from multicast_harness._internal.site.names import join_names
 
@@ -262,6 +266,8 @@ def _traffic(draft: Draft) -> Iterator[str]:
         return
     yield "  ring:"
     yield f"    corosync: {_flow(tuple(node.name for node in draft.nodes)) if draft.servers else 'all'}"
+    if _has_ipv6_nodes(draft):
+        yield "    version: 4  # the IPv6 addresses and filters are not imported"
     if draft.needs_system_tool:
         yield "    tool: system  # the firewalls would block the built-in quorum device, which uses UDP"
     if draft.message_size is not None:
@@ -285,6 +291,13 @@ def _traffic(draft: Draft) -> Iterator[str]:
     yield f"  - {{cluster: ring, at: 600s, since: 60s, longest_pause: 10s{fenced}}}"
     if len(draft.cluster_links) > 1:
         yield "  - {cluster: ring, at: 600s, links: up}"
+
+
+def _has_ipv6_nodes(draft: Draft) -> bool:
+    try:
+        return ip_version_of(read(draft.cluster, Path("config"))) == 6
+    except ScenarioError:  # The planner reports the error with its location.
+        return False
 
 
 def _stream_expectations(failovers: int) -> Iterator[str]:

@@ -6,12 +6,14 @@ Each tool has a subclass with its specific settings. ``PLAN_CLASSES`` lists the 
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar, Self
 
+from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT
 from multicast_harness._internal.net.protocols.probes.cast import Cast
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.implementations import Made
+from multicast_harness._internal.plan.types.streams import Cast as StreamCast
 
 if TYPE_CHECKING:  # avoids a circular import
     from multicast_harness._internal.plan.types.fencing import FencingPolicy
@@ -146,6 +148,18 @@ class PlanTool(ABC):
     def unicasts(self) -> bool:
         """Whether the tool's hosts send unicast datagrams to each other."""
         return Cast.UNICAST in self.casts
+
+    def related_packets(
+        self, stream: PlanStream, sender: str, receiver: str
+    ) -> tuple[tuple[PlanStream, str, str], ...]:
+        """Return the stream, sender and receiver of the other packets on which an exchange depends.
+
+        By default, a unicast request depends on its reply.
+        """
+        if stream.cast is not StreamCast.UNICAST or self.asks_group:
+            return ()
+        reply = replace(stream, port=stream.source_port or EPHEMERAL_PORT, source_port=stream.port)
+        return ((reply, receiver, sender),)
 
     @abstractmethod
     def answers(self) -> tuple[PlanStream, ...]:

@@ -25,6 +25,7 @@ from multicast_harness._internal.plan.types.fencing import (
 )
 from multicast_harness._internal.plan.types.model import PlanStream
 from multicast_harness._internal.plan.types.optional import optional
+from multicast_harness._internal.plan.types.streams import Cast as StreamCast
 from multicast_harness._internal.plan.workloads.corosync_fields import CorosyncFields, NodeConfiguration
 from multicast_harness._internal.plan.workloads.probe_replies import build_reply_streams
 from multicast_harness._internal.scenario.source.duration import text as seconds
@@ -50,6 +51,8 @@ _MIN_HOP_S = 0.05
 A faster token rotation would add CPU load without changing the results.
 """
 _BROADCAST = IPv4Address("255.255.255.255")
+TOKEN_BYTES = 72
+"""The approximate size of a token without retransmission requests."""
 _PACKING = 10
 """The number of framing bytes that precede an application message inside a Totem packet."""
 if TYPE_CHECKING:
@@ -183,6 +186,16 @@ class PlanCorosync(CorosyncFields):
             return self.port
         return message_port(self.port, is_udpu=self.destination is None)
 
+    @property
+    def token_source_port(self) -> int:
+        """The UDP source port of the token on the first link."""
+        return self.port if self.destination is None else self.source_port
+
+    @property
+    def transmits_own_token(self) -> bool:
+        """Whether a ring of one sends its token to its own address. Kronosnet loops it back internally."""
+        return self.transport is not Transport.KNET
+
     def is_quorate(self, members: tuple[str, ...]) -> bool:
         """Return whether a ring has quorum, i.e. more than half of the expected votes (votequorum(5))."""
         votes = sum(votes for host, votes in zip(self.hosts, self.votes, strict=True) if host in members)
@@ -285,8 +298,16 @@ class PlanCorosync(CorosyncFields):
         """
         size = self.size + MULTICAST_HEADER + _PACKING
         tool = replace(self, broadcast=False, group=_BROADCAST) if self.broadcast else self
-        streams = build_reply_streams(tool, senders=self.hosts, port=self.port, size=size, hops=self.hops)
-        return tuple(replace(stream, source_port=self.source_port) for stream in streams)
+        return build_reply_streams(
+            tool, senders=self.hosts, port=self.port, source_port=self.source_port, size=size, hops=self.hops
+        )
+
+    def related_packets(
+        self, stream: PlanStream, sender: str, receiver: str
+    ) -> tuple[tuple[PlanStream, str, str], ...]:
+        """Return the messages in the opposite direction, and the token in both directions."""
+        token = replace(stream, cast=StreamCast.UNICAST, source_port=self.token_source_port, size=TOKEN_BYTES)
+        return (stream, receiver, sender), (token, sender, receiver), (token, receiver, sender)
 
     def settings(self) -> tuple[str, ...]:
         """Return a short description of each corosync setting, for the text form of a plan."""

@@ -182,6 +182,9 @@ def ring_settings(
     defaults = {key: field.default for key, field in CorosyncSettings.model_fields.items()}
     chosen = ChainMap(_given(here), _configured_keys(found), _common_keys(cluster), defaults)
     name, group = chosen["cluster_name"], chosen["group"]
+    uses_group = Transport(chosen["transport"]).needs_multicast
+    if group is not None and not uses_group and group.version != use.common["version"]:
+        group = None  # The unused group would give the cluster's packets the wrong IP version.
     if group is None or (cluster is not None and group == cluster.group and name != cluster.cluster_name):
         group = group_of(name, use.common["version"])
     times = found.times if found else cluster.times if cluster else Times()

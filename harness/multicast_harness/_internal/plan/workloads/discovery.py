@@ -93,6 +93,7 @@ class PlanDiscovery(PlanClusterNodes):
             cast=StreamCast.MULTICAST,
             group=self.group,
             port=self.port,
+            source_port=self.port,
             source_specific=False,
             senders=self.hosts,
             receivers=self.hosts,

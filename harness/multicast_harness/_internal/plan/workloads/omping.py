@@ -110,6 +110,7 @@ class PlanOmping(PlanTool):
             self,
             senders=self.hosts,
             port=self.port,
+            source_port=self.port,
             size=reply_size(_REPLY_SIZE, self.version),
             hops=self.hops,
             source_specific=self.mode is TransportMethod.SSM,

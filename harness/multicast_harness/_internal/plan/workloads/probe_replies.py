@@ -42,6 +42,7 @@ def build_reply_streams(
     size: int,
     hops: int,
     source_specific: bool = False,
+    source_port: int = 0,
 ) -> tuple[PlanStream, ...]:
     """Return a probe tool's multicast and unicast reply streams, omitting any that the tool does not use.
 
@@ -53,6 +54,7 @@ def build_reply_streams(
         cast=Cast.MULTICAST,
         group=tool.heard_group,
         port=port,
+        source_port=source_port,
         source_specific=source_specific,
         senders=senders,
         receivers=tool.hosts,

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import math
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, ClassVar, Self
 
+from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT
 from multicast_harness._internal.net.protocols.probes.cast import Cast
 from multicast_harness._internal.net.protocols.probes.omping_config import DEFAULT_GROUPS
 from multicast_harness._internal.net.wire.membership import Address
@@ -80,7 +81,7 @@ class SsmpingdClients(PlanTool):
 
     def answers(self) -> tuple[PlanStream, ...]:
         """Return the multicast and unicast reply streams."""
-        return build_reply_streams(
+        multicast, unicast = build_reply_streams(
             self,
             senders=(self.server,),
             port=_PORT,
@@ -88,6 +89,8 @@ class SsmpingdClients(PlanTool):
             hops=HOPS,
             source_specific=self.hears_server_alone,
         )
+        # The server replies to the client's port. The unicast stream has the ports of a request.
+        return replace(multicast, port=EPHEMERAL_PORT, source_port=_PORT), unicast
 
     def settings(self) -> tuple[str, ...]:
         """Return a short description of each client setting, for the text form of a plan."""

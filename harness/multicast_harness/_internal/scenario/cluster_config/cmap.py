@@ -95,6 +95,17 @@ def with_group(ring: Ring, transport: Transport, cluster_name: str, version: int
     return replace(ring, group="unknown")
 
 
+def ip_version_of(config: ClusterConfig) -> int:
+    """Return the IP version of a cluster's first link.
+
+    Host names are assumed to resolve to IPv4 addresses, unless ``ip_version`` permits only IPv6.
+    """
+    for text in (*(node.address for node in config.nodes), *(ring.net for ring in config.rings[:1])):
+        if (address := literal_address(text)) is not None:
+            return address.version
+    return 6 if dict(config.settings).get("totem.ip_version") == "ipv6" else 4
+
+
 def effective_node_id(config: ClusterConfig, node: ClusterNode) -> int | None:
     """Return a node's ID, which corosync derives from the IPv4 address if the node list has no ID.
 

@@ -230,7 +230,9 @@ class CorosyncUse(ToolUse, QuorumKeys, CorosyncSettings):
     }
 
     corosync: HostSelection = Field(description="The nodes that run corosync.")
-    version: Literal[4, 6] = Field(4, description="The IP version, used if no group is given.")
+    version: Literal[4, 6] = Field(
+        4, description="The IP version, used if no group is given. By default, it follows the config."
+    )
     messages: Rate = Field(2.0, description="The rate at which each node's application sends messages.")
     size: int = Field(
         200, ge=4, le=65000, description="The message size in bytes. Large messages are fragmented."
@@ -255,16 +257,22 @@ class CorosyncUse(ToolUse, QuorumKeys, CorosyncSettings):
 
     @property
     def ip_version(self) -> int:
-        """The IP version of the cluster. An IPv6 group in ``config`` selects IPv6, as ``group`` does."""
+        """The IP version of the cluster. A group overrides ``version``, which overrides the node list."""
         if self.group is not None or self.config is None:
             return super().ip_version
+        from multicast_harness._internal.scenario.cluster_config.cmap import ip_version_of  # noqa: PLC0415
         from multicast_harness._internal.scenario.cluster_config.read import read  # noqa: PLC0415  most files embed no configuration
 
         try:
-            group = read(self.config, Path("config")).group
+            config = read(self.config, Path("config"))
         except ScenarioError:  # The planner reports the error with its location.
             return self.version
-        return 6 if isinstance(group, IPv6Address) else self.version
+        if isinstance(config.group, IPv6Address):
+            return 6
+        uses_group = config.group is not None and config.transport.needs_multicast
+        if uses_group or "version" in self.model_fields_set:
+            return self.version
+        return ip_version_of(config)
 
 
 class DiscoveryUse(ToolUse, Patterned):

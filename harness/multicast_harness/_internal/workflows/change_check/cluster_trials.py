@@ -398,7 +398,8 @@ def _plan(
     duration_s: int,
     steps: list[object],
 ) -> Plan:
-    entry = {**cluster, "config": without_secrets(config)}
+    # The imported network has no IPv6 addresses or filters.
+    entry = {**cluster, "version": 4, "config": without_secrets(config)}
     if fencing:
         entry["fencing"] = fencing
     return build(trial_scenario(network, {"ring": entry}, steps, duration_s=duration_s))

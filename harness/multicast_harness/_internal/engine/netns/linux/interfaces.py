@@ -6,6 +6,7 @@ because the kernel for virtual time loads it before /proc is mounted.
 
 from __future__ import annotations
 
+import fcntl
 import socket
 import struct
 
@@ -20,6 +21,7 @@ from multicast_harness._internal.net.sockets.local_addresses import own_addresse
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.model import PlanHost
 
+_SIOCSIFFLAGS = 0x8914
 _ADDRESS_BODY = struct.Struct("=BBBBI")
 """struct ifaddrmsg: the family, prefix length, flags, scope and interface index."""
 _LINK_BODY = struct.Struct("=4xiI4x")
@@ -96,3 +98,9 @@ def interface_of(host: PlanHost) -> str:
         if address is not None and (index := find_address(address)[0]):
             return socket.if_indextoname(index)
     return host.interface
+
+
+def bring_up_loopback() -> None:
+    """Bring up ``lo``, without which a host cannot reach its own addresses."""
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sock:
+        fcntl.ioctl(sock, _SIOCSIFFLAGS, struct.pack("16sH22x", b"lo", _IFF_UP))

@@ -9,6 +9,7 @@ from __future__ import annotations
 from multicast_harness._internal.engine.common.host_programs import KILLED, ScheduledProgram
 from multicast_harness._internal.engine.common.paused_program import with_pauses
 from multicast_harness._internal.engine.common.probe_records import HostToolRecorder
+from multicast_harness._internal.engine.netns.linux.interfaces import bring_up_loopback
 from multicast_harness._internal.engine.netns.linux.sockets import overflows
 from multicast_harness._internal.engine.netns.network.devices import Devices
 from multicast_harness._internal.engine.netns.recording.clock import Clock
@@ -65,6 +66,7 @@ class BuiltinProbe:
     def open(self) -> None:
         """Open the sockets, so that datagrams from peers are not rejected before the program starts."""
         with self._devices.enter_host(self._hosted.host):
+            bring_up_loopback()
             via = InterfaceSelector(
                 index=self._devices.interface_index(self._hosted.host), address=self._address
             )

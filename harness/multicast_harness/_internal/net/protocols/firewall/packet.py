@@ -18,6 +18,8 @@ ICMP, IGMP, TCP, UDP, ICMPV6, VRRP = 1, 2, 6, 17, 58, 112
 """IANA numbers of the protocols that occur in a simulated network."""
 INTERFACE = "eth0"
 """The name of a simulated host's only network interface apart from ``lo``."""
+LOOPBACK = "lo"
+"""The interface of the packets that a host sends to one of its own addresses."""
 OwnAddress = IPv4Interface | IPv6Interface
 
 UNTRACKED_ICMPV6 = frozenset({130, 131, 132, 133, 134, 135, 136, 137, 143})

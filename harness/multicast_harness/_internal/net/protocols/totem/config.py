@@ -74,6 +74,10 @@ class TotemConfig:
 
     The IDs determine the order of the nodes in a ring, and therefore its representative.
     """
+    transmits_own_token: bool = False
+    """Whether a ring of one sends its token through the transport, instead of handling it immediately."""
+    transmits_own_joins: bool = False
+    """Whether a node's own copy of its join messages passes through the transport too, as with udpu."""
     every_rotation: bool = False
     """Whether every token rotation is performed, instead of combining several idle rotations into one.
 

@@ -566,13 +566,16 @@ class TotemNode:
             self._to_all(HoldCancel(sender=self.node, ring=self.ring))
 
     def _to_all(self, message: Message) -> None:
+        if self._config.transmits_own_joins and isinstance(message, Join):
+            self._effects.append(SendToNode(node=self.node, message=message))
+        else:
+            self._own.append(message)
         self._effects.append(SendToAll(message=message))
-        self._own.append(message)
 
     def _forward_token(self, token: Token | CommitToken | None) -> None:
         if token is None:
             return
-        if self._next == self.node:
+        if self._next == self.node and not self._config.transmits_own_token:
             self._own.append(token)
         else:
             self._effects.append(SendToNode(node=self._next, message=token))

@@ -315,6 +315,9 @@ class ClusterNode:
                     done += self.application.receive(effect)
                 case ring.SendToAll():
                     self.transport.send_to_all(_pack(effect.message), done)
+                case ring.SendToNode(message=totem.Join()):
+                    assert isinstance(self.transport, UdpTransport)
+                    self.transport.send_copy(effect.node, _pack(effect.message), done)
                 case ring.SendToNode():
                     self.transport.send_to_node(effect.node, _pack(effect.message), done)
                 case _:

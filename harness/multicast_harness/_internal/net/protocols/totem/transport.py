@@ -137,6 +137,12 @@ class UdpTransport:
         """Send a message to one node."""
         effects.append(Transmit(payload=payload, to=self._endpoints[node - 1]))
 
+    def send_copy(self, node: int, payload: bytes, effects: list[Effect]) -> None:
+        """Send one node its copy of a message for all nodes."""
+        effects.append(
+            Transmit(payload=payload, to=self._endpoints[node - 1], socket=len(self.sockets.others))
+        )
+
     def receive(self, datagram: IncomingDatagram, now: float, effects: list[Effect]) -> bytes | None:
         """Return the payload of a datagram, or None if the sender is not a node of the cluster."""
         del now, effects

@@ -1,0 +1,74 @@
+"""Explains why a node cannot form a ring of one: its firewall drops the token that it sends to itself.
+
+Such a node keeps reporting its last membership and quorum.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.net.protocols.firewall.frames import udp_packet
+from multicast_harness._internal.net.protocols.firewall.packet import LOOPBACK, Direction, State
+from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
+from multicast_harness._internal.net.protocols.fragments import packet_sizes
+from multicast_harness._internal.plan.router_rules import RouterFirewall, commands_at
+from multicast_harness._internal.plan.types.devices import HostCommand
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.workloads.corosync import TOKEN_BYTES, PlanCorosync
+
+_HOPS = 64
+
+
+def explain_own_token(history: History, cluster: PlanCorosync, at_s: float) -> str:
+    """Name the rule that keeps a node from forming a ring of one. Return "" if there is no such node."""
+    log = history.clusters
+    running = (node for node in cluster.hosts if log.is_running(node, at_s))
+    rings = {node: log.members(cluster.number, node, at_s) for node in running}
+    for node, members in rings.items():
+        has_partner = any(rings.get(member) == members for member in members if member != node)
+        if has_partner or not cluster.on(node).transmits_own_token:
+            continue
+        if rule := _dropping_rule(history.plan, cluster, node, at_s):
+            effect = "keeps its last membership and quorum" if members else "cannot form a ring of one"
+            return (
+                f"The firewall on {node} drops packets that corosync must send to its own address when it is "
+                f"alone (rule: {rule}), so {node} {effect}."
+            )
+    return ""
+
+
+def _dropping_rule(plan: Plan, cluster: PlanCorosync, node: str, at_s: float) -> str:
+    settings = cluster.on(node)
+    interface = plan.host(cluster.endpoints(cluster.knet.links[0])[cluster.hosts.index(node)])
+    address = interface.unicast_for(cluster.group)
+    firewall = _firewall_at(plan, interface.owner, at_s)
+    token = udp_packet(
+        address,
+        address,
+        settings.port,
+        _HOPS,
+        packet_sizes(TOKEN_BYTES, interface.mtu, address.version),
+        source_port=settings.token_source_port,
+    )
+    # With equal ports, conntrack takes every token after the first for a reply.
+    later = State.ESTABLISHED if token.source_port == token.destination_port else State.NEW
+    checks = [(Direction.OUT, token), *((direction, replace(token, state=later)) for direction in Direction)]
+    if settings.destination is None:  # With udpu, the node's own join message takes the same path.
+        checks += ((direction, replace(token, source_port=settings.source_port)) for direction in Direction)
+    for direction, packet in checks:
+        try:
+            verdict = firewall.evaluate(replace(packet, interface=LOOPBACK), direction=direction)
+        except UnsupportedRuleError:
+            return ""
+        if not verdict.passes:
+            return verdict.by
+    return ""
+
+
+def _firewall_at(plan: Plan, node: str, at_s: float) -> RouterFirewall:
+    """Load a node's rules in the order of a lab: its commands, its firewall, and then the timeline steps."""
+    host = plan.host(node)
+    rules = [HostCommand((rule.tool, *rule.arguments), rule.text) for rule in host.firewall]
+    steps = commands_at(plan, node, at_s)[len(host.commands) :]
+    return RouterFirewall(plan, node, (*host.commands, *rules, *steps))

@@ -1,0 +1,79 @@
+"""Choose the datagram whose trace explains a failed expectation, and state the cause."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from multicast_harness._internal.analysis.explanation.firewalls import drops_datagram
+from multicast_harness._internal.analysis.explanation.model import Explanation
+from multicast_harness._internal.analysis.explanation.network_state import NetworkState
+from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
+from multicast_harness._internal.analysis.explanation.trace import NO_CAUSE, explain
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.verdicts.pairs import SilentSender, Violation
+from multicast_harness._internal.net.protocols.firewall.packet import Direction
+
+
+def explain_violation(history: History, first: Violation) -> Explanation:
+    """Explain the first datagram that violates an expectation, or a related datagram that shows the fault."""
+    pair, stream = first.pair, first.pair.stream
+    found = explain(history, stream, pair.sender, pair.receiver, first.at_s)
+    if first.arrived:
+        return found
+    left_s = history.members.left_s(stream.number, pair.receiver)
+    if found.delivered and left_s <= first.at_s:  # it reached only the interface
+        summary = (
+            f"{pair.receiver} has left {stream.group}, so its application does not receive the datagram."
+        )
+        return replace(found, summary=summary)
+    if found.passes:
+        related = (other for other in _related_traces(history, first) if not other.passes)
+        found = next(related, found)
+    if found.delivered is False:
+        return found
+    # The summary of a datagram that was not seen to be lost may describe a hop that forwards it.
+    suspect = found.stopped_at or next((hop for hop in found.hops if hop.passes is None), None)
+    if suspect is None:
+        is_qualified = found.delivered is None and any(hop.unknown for hop in found.hops)
+        return found if is_qualified else replace(found, summary=NO_CAUSE)
+    if found.delivered and suspect.cause not in found.summary:
+        return replace(found, summary=suspect.cause)
+    return found
+
+
+def _related_traces(history: History, first: Violation) -> Iterator[Explanation]:
+    pair, stream = first.pair, first.pair.stream
+    # If a datagram is lost just as a switch's tables change, the next one meets the new tables.
+    after_s = stream.sent_at(first.number + 1)
+    if after_s < min(stream.stop_s, history.known_until_s):
+        after = explain(history, stream, pair.sender, pair.receiver, after_s)
+        if not after.delivered:
+            yield after
+    for tool in history.plan.tools:
+        if tool.name == stream.name:
+            for other, sender, receiver in tool.related_packets(stream, pair.sender, pair.receiver):
+                yield explain(history, other, sender, receiver, first.at_s)
+
+
+def combine_causes(explanation: Explanation, known: str) -> str:
+    """Join the summary of a trace to a cause that is known without it."""
+    if known and explanation.summary == NO_CAUSE:
+        return known
+    return f"{explanation.summary} {known}".rstrip()
+
+
+def explain_rejection(history: History, silent: SilentSender) -> str:
+    """Name the firewall rule that made a sender's kernel reject its datagrams, or return ""."""
+    stream, sender = silent.stream, silent.sender
+    if silent.error != "EPERM":
+        return ""
+    scene = NetworkState(history, stream.start_s)
+    others = [name for name in stream.receivers if name != sender]
+    for receiver in others or [sender]:
+        case = TracedDatagram(
+            scene=scene, stream=stream, sender=sender, receiver=receiver, at_s=stream.start_s
+        )
+        if rule := drops_datagram(case, sender, Direction.OUT):
+            return f"The firewall on {sender} drops the outgoing datagrams (rule: {rule})."
+    return ""

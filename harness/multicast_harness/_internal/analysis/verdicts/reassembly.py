@@ -1,0 +1,114 @@
+"""Assumptions for results that depend on how nearly a receiver's reassembly memory is full.
+
+The model counts the fragments that random loss and storm control leave behind, but not those that pass a
+filter or an MTU. An accelerated lab rounds the timeout to whole seconds. Both limits matter only if the
+datagrams that a host lost within one timeout could fill its memory.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.net.protocols.fragments import (
+    QUEUE_BYTES,
+    REASSEMBLY_LIMIT_BYTES,
+    REASSEMBLY_TIMEOUT_S,
+    fragment_memory,
+    scaled_timeout_s,
+)
+from multicast_harness._internal.plan.fragmented_flows import FragmentedFlow
+from multicast_harness._internal.plan.types.model import Audience, Plan, Subject
+
+_CRITICAL_BYTES = REASSEMBLY_LIMIT_BYTES * 3 // 4
+"""The margin allows for other random losses, and for drivers with somewhat larger buffers."""
+_STEP_S = 1.0
+
+
+def reassembly_assumptions(
+    history: History, subject: Subject, flows: Sequence[FragmentedFlow], *, is_predicted: bool
+) -> Iterator[Assumption]:
+    """Yield an assumption for the first evaluated receiver whose memory could be full."""
+    plan = history.plan
+    if not history.reassembly and not _can_lose_some_fragments(plan):
+        return
+    incoming: dict[tuple[str, int], list[FragmentedFlow]] = {}
+    for flow in flows:
+        for receiver in flow.receivers:
+            if subject.audience is not Audience.NAMED or receiver in subject.names:
+                incoming.setdefault((receiver, flow.stream.group.version), []).append(flow)
+    for (receiver, version), own in incoming.items():
+        default_s = REASSEMBLY_TIMEOUT_S[version]
+        timeout_s = default_s if is_predicted else scaled_timeout_s(version, plan.speed) * plan.speed
+        is_exact = not is_predicted and timeout_s == default_s
+        if is_exact or not any(flow.stream.number in subject.streams for flow in own):
+            continue
+        was_full_in_lab = not is_predicted and (plan.host(receiver).owner, version) in history.reassembly
+        if was_full_in_lab or _delivers_at_risk(history, subject, own, receiver, max(timeout_s, default_s)):
+            yield _assumption(plan, receiver, timeout_s, default_s)
+            return
+
+
+def _can_lose_some_fragments(plan: Plan) -> bool:
+    if plan.has_filters or plan.linux_hosts or any(host.firewall for host in plan.hosts):
+        return True
+    if any(plan.impaired_ever) or any(action.partitions for action in plan.actions):
+        return True
+    mtus = {host.mtu for host in plan.hosts}
+    for switch in plan.switches_ever:
+        mtus.update(port.mtu for port in switch.ports)
+    return min(mtus) < max(host.mtu for host in plan.hosts)
+
+
+def _delivers_at_risk(
+    history: History, subject: Subject, flows: Sequence[FragmentedFlow], receiver: str, timeout_s: float
+) -> bool:
+    """Return whether an evaluated datagram arrived while earlier losses could have filled the memory."""
+    from_s, end_s = subject.from_s, min(subject.until_s, history.plan.duration_s)
+    if _lost_bytes(history, flows, receiver, from_s - timeout_s, end_s) <= _CRITICAL_BYTES:
+        return False
+    evaluated = [flow for flow in flows if flow.stream.number in subject.streams]
+    while from_s < end_s:
+        until_s = min(from_s + _STEP_S, end_s)
+        has_arrivals = any(any(_arrivals(history, flow, receiver, from_s, until_s)) for flow in evaluated)
+        if (
+            has_arrivals
+            and _lost_bytes(history, flows, receiver, from_s - timeout_s, until_s) > _CRITICAL_BYTES
+        ):
+            return True
+        from_s = until_s
+    return False
+
+
+def _arrivals(
+    history: History, flow: FragmentedFlow, receiver: str, from_s: float, until_s: float
+) -> bytearray:
+    """Return how often the receiver got each datagram of a period."""
+    start, end = flow.stream.sequence_at(from_s), flow.stream.sequence_at(until_s)
+    counts = history.flow(flow.stream.number, flow.sender).heard.get(receiver)
+    return bytearray(max(0, end - start)) if counts is None else counts[start:end]
+
+
+def _lost_bytes(
+    history: History, flows: Sequence[FragmentedFlow], receiver: str, from_s: float, until_s: float
+) -> int:
+    """Return the most memory that the datagrams which a receiver lost in a period can occupy."""
+    total = 0
+    for flow in flows:
+        lost = _arrivals(history, flow, receiver, from_s, until_s).count(0)
+        if lost:  # Each of these datagrams lacks at least its smallest fragment.
+            total += lost * (QUEUE_BYTES + sum(map(fragment_memory, flow.sizes[:-1])))
+    return total
+
+
+def _assumption(plan: Plan, receiver: str, timeout_s: float, default_s: float) -> Assumption:
+    risk = f"incomplete datagrams may fill the reassembly memory of {receiver}"
+    if timeout_s == default_s:
+        reason = f"{risk}, which the model only estimates; run the scenario in a lab"
+        return AssumptionCode.REASSEMBLY_MEMORY.assumption(file=str(plan.file), reason=reason)
+    reason = (
+        f"{risk}, and at this speed they expire after {timeout_s:g} s instead of {default_s:g} s; "
+        "use --backend virtual"
+    )
+    return AssumptionCode.REASSEMBLY_TIMER.assumption(file=str(plan.file), reason=reason)

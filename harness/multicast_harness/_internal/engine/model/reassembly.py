@@ -1,0 +1,82 @@
+"""The reassembly memory of simulated hosts, which the fragments of incomplete datagrams occupy.
+
+Only individually simulated datagrams can be incomplete. While a memory is nearly full, all fragmented
+datagrams are therefore simulated individually, so that each one can be checked against it.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable
+from functools import partial
+
+from multicast_harness._internal.analysis.observations.model import ReassemblyState
+from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.model.cables import Datagram, DatagramType
+from multicast_harness._internal.engine.model.event_queue import EventQueue
+from multicast_harness._internal.engine.model.hosts import Host
+from multicast_harness._internal.net.protocols.fragments import (
+    QUEUE_BYTES,
+    REASSEMBLY_LIMIT_BYTES,
+    REASSEMBLY_TIMEOUT_S,
+    fragment_memory,
+)
+
+_NEARLY_FULL_BYTES = REASSEMBLY_LIMIT_BYTES * 3 // 4
+"""Below this usage, the fragments of any single datagram fit into the memory."""
+
+_Memory = tuple[str, int]
+"""A node and an IP version."""
+
+
+class Reassembly:
+    """The reassembly memories of all hosts. ``on_change`` is called when ``is_nearly_full`` has changed."""
+
+    def __init__(self, agenda: EventQueue, emit: Emit, on_change: Callable[[], None]) -> None:
+        self.is_nearly_full = False
+        self._agenda = agenda
+        self._emit = emit
+        self._on_change = on_change
+        self._used: Counter[_Memory] = Counter()
+
+    def chancy(self, kind: DatagramType) -> bool:
+        """Return whether datagrams of the given type need reassembly memory."""
+        return len(kind.sizes) > 1
+
+    def reassemble(self, host: Host, datagram: Datagram) -> bool:
+        """Pass the fragments of a datagram to a host, and return whether the datagram is complete."""
+        kind = datagram.kind
+        is_complete = not datagram.lost_fragments
+        if is_complete and not self.is_nearly_full:
+            return True
+        if not datagram.to and kind.group.is_multicast and not host.hears(kind.group, kind.source):
+            return is_complete  # The host discards the fragments before reassembly.
+        memory = (host.plan.owner, kind.group.version)
+        free = REASSEMBLY_LIMIT_BYTES - self._used[memory]
+        if free < 0:
+            return False
+        stored = 0
+        for position, size in enumerate(kind.sizes):
+            if stored > free:
+                is_complete = False
+                break
+            if position not in datagram.lost_fragments:
+                stored += fragment_memory(size)
+        if not is_complete:
+            self._change_usage(memory, stored + QUEUE_BYTES)
+            expiry_s = self._agenda.now + REASSEMBLY_TIMEOUT_S[kind.group.version]
+            self._agenda.at(expiry_s, partial(self._change_usage, memory, -stored - QUEUE_BYTES))
+        return is_complete
+
+    def _change_usage(self, memory: _Memory, by_bytes: int) -> None:
+        was_full = self._used[memory] > REASSEMBLY_LIMIT_BYTES
+        self._used[memory] += by_bytes
+        is_full = self._used[memory] > REASSEMBLY_LIMIT_BYTES
+        if is_full != was_full:
+            host, version = memory
+            at_s = self._agenda.scenario(self._agenda.now)
+            self._emit(ReassemblyState(at_s=at_s, host=host, version=version, full=is_full))
+        is_nearly_full = max(self._used.values()) > _NEARLY_FULL_BYTES
+        if is_nearly_full != self.is_nearly_full:
+            self.is_nearly_full = is_nearly_full
+            self._on_change()

@@ -1,0 +1,82 @@
+"""Scale the reassembly timeout of the hosts that receive fragments, and record when their memory is full."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextlib import AbstractContextManager
+from pathlib import Path
+
+from multicast_harness._internal.analysis.observations.model import ReassemblyState
+from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.net.protocols.fragments import (
+    REASSEMBLY_TIMEOUT_S,
+    SYSCTL_PREFIX,
+    scaled_timeout_s,
+)
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.plan.fragmented_flows import fragmented_flows
+from multicast_harness._internal.plan.types.model import Plan
+
+_POLL_REAL_S = 0.1
+_SOCKSTAT = {4: Path("/proc/thread-self/net/sockstat"), 6: Path("/proc/thread-self/net/sockstat6")}
+_CONNTRACK_TIMEOUT = Path("/proc/sys/net/netfilter/nf_conntrack_frag6_timeout")
+"""Connection tracking reassembles IPv6 itself, with a separate timeout."""
+
+
+class ReassemblyMonitor:
+    """Watches the reassembly memory of the receivers of fragmented streams."""
+
+    def __init__(
+        self,
+        plan: Plan,
+        loop: Loop,
+        clock: Clock,
+        emit: Emit,
+        enter_host: Callable[[str], AbstractContextManager[None]],
+    ) -> None:
+        self._loop = loop
+        self._clock = clock
+        self._emit = emit
+        self._enter_host = enter_host
+        self._polled_s = 0.0
+        self._is_full: dict[tuple[str, int], bool] = {}
+        for flow in fragmented_flows(plan):
+            for receiver in flow.receivers:
+                self._is_full[plan.host(receiver).owner, flow.stream.group.version] = False
+
+    def scale_timeouts(self) -> None:
+        """Divide the timeouts that still have their default values by the speed of the lab."""
+        if self._clock.speed == 1:
+            return
+        for host, version in self._is_full:
+            with self._enter_host(host):
+                files = [_sysctl(version, "time")]
+                if version == 6 and _CONNTRACK_TIMEOUT.exists():
+                    files.append(_CONNTRACK_TIMEOUT)
+                for file in files:
+                    if int(file.read_bytes()) == REASSEMBLY_TIMEOUT_S[version]:
+                        file.write_text(str(scaled_timeout_s(version, self._clock.speed)))
+
+    def start(self) -> None:
+        """Start polling, if the plan has fragmented streams."""
+        if self._is_full:
+            self._loop.call_at(self._loop.now() + _POLL_REAL_S, self._poll)
+
+    def _poll(self) -> None:
+        now_s = self._clock.now()
+        for (host, version), was_full in self._is_full.items():
+            with self._enter_host(host):
+                used = int(_SOCKSTAT[version].read_bytes().split()[-1])  # FRAG: inuse N memory BYTES
+                is_full = used > 0 and used > int(_sysctl(version, "high_thresh").read_bytes())
+            if is_full != was_full:
+                self._is_full[host, version] = is_full
+                # The recorded period includes all the time in which the memory may have been full.
+                at_s = self._polled_s if is_full else now_s
+                self._emit(ReassemblyState(at_s=at_s, host=host, version=version, full=is_full))
+        self._polled_s = now_s
+        self.start()
+
+
+def _sysctl(version: int, name: str) -> Path:
+    return Path("/proc/sys", *f"{SYSCTL_PREFIX[version]}_{name}".split("."))

@@ -1,0 +1,52 @@
+"""Incomplete datagrams fill the receiver's reassembly memory until they time out."""
+
+import pytest
+from multicast_harness._internal.analysis.observations.model import ReassemblyState
+from multicast_harness._internal.analysis.verdicts.judge import Status, judge
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.engine.runner.predict import predict
+
+from support.scenarios.predicted import plan_of, records_of
+from support.scenarios.reassembly_cases import scenario_text
+
+
+@pytest.mark.parametrize(
+    ("group", "timeout_s", "sysctl"), [("239.1.1.1", 30, "ipfrag_time"), ("ff15::4", 60, "ip6frag_time")]
+)
+def test_full_memory_drops_datagrams_until_the_timeout(tmp_path, group, timeout_s, sysctl):
+    plan = plan_of(tmp_path, scenario_text(group=group, duration_s=70))
+    records = records_of(plan)
+    (verdict,) = judge(plan, records)
+    assert verdict.status is Status.FAILED
+    assert sysctl in verdict.cause
+    filled, freed, *_ = (record for record in records if isinstance(record, ReassemblyState))
+    assert (filled.full, freed.full) == (True, False)
+    assert freed.at_s == pytest.approx(1 + timeout_s, abs=1)
+
+
+def verdict_of(tmp_path, **options):
+    plan = plan_of(tmp_path, scenario_text(**options))
+    (verdict,) = judge(plan, predict(plan).records)
+    return verdict.status, [item.code for item in verdict.assumptions]
+
+
+def test_few_incomplete_datagrams_need_no_assumption(tmp_path):
+    assert verdict_of(tmp_path, rate=2) == (Status.PASSED, [])
+
+
+def test_nearly_full_memory_is_an_assumption(tmp_path):
+    assert verdict_of(tmp_path, rate=8) == (Status.PASSED, [AssumptionCode.REASSEMBLY_MEMORY])
+
+
+def test_link_failure_leaves_no_fragments(tmp_path):
+    timeline = "[{at: 1s, link_down: b}, {at: 6s, link_up: b}]"
+    assert verdict_of(tmp_path, timeline=timeline) == (Status.PASSED, [])
+
+
+def test_rounded_timeout_of_an_accelerated_lab_is_an_assumption(tmp_path):
+    for speed, expected in ((10, []), (50, [AssumptionCode.REASSEMBLY_TIMER])):
+        plan = plan_of(tmp_path, scenario_text(speed=speed))
+        (verdict,) = judge(
+            plan, records_of(plan)
+        )  # These records do not identify the model as their backend.
+        assert [item.code for item in verdict.assumptions] == expected
