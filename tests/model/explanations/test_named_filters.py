@@ -4,9 +4,12 @@ import json
 from itertools import product
 
 import pytest
+from multicast_harness._internal.analysis.explanation.trace import NO_CAUSE
+from multicast_harness._internal.analysis.verdicts.causes import explain_violation
 from multicast_harness._internal.analysis.verdicts.judge import Status, judge
+from multicast_harness._internal.analysis.verdicts.pairs import Pair, Violation
 
-from support.scenarios.predicted import plan_of, records_of
+from support.scenarios.predicted import history_of, plan_of, records_of
 
 STREAM = {"group": "239.1.1.1", "port": 5405, "senders": "a", "receivers": "b", "ttl": 3}
 MESH = {"mesh": ["a", "b"], "group": "239.1.1.1", "port": 5405, "ttl": 3}
@@ -114,3 +117,13 @@ def test_cause_names_the_only_filter(tmp_path, filters, kind):
     assert failures
     unnamed = [f"{name}: {cause}" for name, cause in failures if name not in cause]
     assert not unnamed, "\n".join(unnamed)
+
+
+def test_forwarding_hop_is_not_the_cause_of_an_unexplained_failure(tmp_path):
+    scenario = {"scenario": "No filter", "source": "a test", "network": network_of("flat")}
+    scenario |= {"duration": "4s", "traffic": {"data": STREAM}, "expect": [DELIVERED]}
+    history = history_of(plan_of(tmp_path, json.dumps(scenario)))
+    pair = Pair(stream=history.plan.streams[0], sender="a", receiver="b", parts=(), judged=1)
+    explanation = explain_violation(history, Violation(pair=pair, number=2, arrived=False, what="lost"))
+    assert explanation.passes
+    assert explanation.summary == NO_CAUSE

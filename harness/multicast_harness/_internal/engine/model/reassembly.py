@@ -24,6 +24,11 @@ from multicast_harness._internal.net.protocols.fragments import (
 
 _NEARLY_FULL_BYTES = REASSEMBLY_LIMIT_BYTES * 3 // 4
 """Below this usage, the fragments of any single datagram fit into the memory."""
+_TIMER_GRANULARITY_S = 0.512
+"""The step in which the kernel's timer wheel fires a timer of 30 s at 1000 Hz.
+
+Several datagrams therefore expire together. The memory of a single one may be too small for a complete one.
+"""
 
 _Memory = tuple[str, int]
 """A node and an IP version."""
@@ -65,6 +70,7 @@ class Reassembly:
         if not is_complete:
             self._change_usage(memory, stored + QUEUE_BYTES)
             expiry_s = self._agenda.now + REASSEMBLY_TIMEOUT_S[kind.group.version]
+            expiry_s += -expiry_s % _TIMER_GRANULARITY_S
             self._agenda.at(expiry_s, partial(self._change_usage, memory, -stored - QUEUE_BYTES))
         return is_complete
 
