@@ -6,7 +6,7 @@ symptom: small packets are delivered, but large packets are lost
 about: >-
   Every node has an MTU of 9000 and corosync is configured to use it, but the path to the second switch is limited to
   1500 bytes. The ring forms because membership messages are small. The first large message is dropped between the
-  switches, so the ring stalls and then breaks.
+  switches, so the ring stalls. It breaks only after 2500 rotations of the token, which can take many minutes.
 speed: 100
 duration: 90s
 network:
@@ -19,10 +19,10 @@ traffic:
 variants:
   trunk-of-1500:
     role: fault
-    about: The trunk has an MTU of 1500, so large messages are lost and the ring breaks.
+    about: The trunk has an MTU of 1500, so large messages are lost and the ring stalls.
     network: {links: [{between: [sw1, sw2], mtu: 1500}]}
     expect:
-      - {cluster: ring, at: 85s, since: 10s, new_rings: {at_least: 1}}
+      - {cluster: ring, at: 85s, since: 10s, longest_pause: {at_least: 10s}}
   jumbo-everywhere:
     role: fix
     about: Every link has an MTU of 9000, and the ring is stable.

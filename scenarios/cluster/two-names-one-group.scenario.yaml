@@ -5,8 +5,9 @@ source:
   - "pve-docs: every cluster on a network needs a unique name"
 symptom: a port carries unnecessary traffic
 about: >-
-  The cluster names node1 and pve39 both map to the group 239.192.12.239. Both clusters work, because each discards the
-  messages that it cannot decode, but every node receives the traffic of both clusters.
+  The cluster names node1 and pve39 both map to the group 239.192.12.239. Both clusters work, because they use different
+  ports, but every node receives the traffic of both clusters. On the same port, they would disturb each other unless
+  they had separate keys.
 speed: 100
 duration: 60s
 network:
@@ -21,7 +22,7 @@ variants:
     role: fault
     about: The clusters are named node1 and pve39, so the switch forwards their shared group to all six nodes.
     traffic:
-      second: {corosync: b, cluster_name: pve39}
+      second: {corosync: b, cluster_name: pve39, port: 5407}
     expect:
       - {cluster: second, at: 55s, ring: whole}
       - {switch: sw1, at: 55s, groups: {239.192.12.239: [a, b]}}
@@ -29,7 +30,7 @@ variants:
     role: fix
     about: The second cluster is named pve, which maps to a different group, so the traffic is kept separate.
     traffic:
-      second: {corosync: b, cluster_name: pve}
+      second: {corosync: b, cluster_name: pve, port: 5407}
     expect:
       - {cluster: second, at: 55s, ring: whole}
       - {switch: sw1, at: 55s, groups: {239.192.12.239: a}}

@@ -36,6 +36,10 @@ _MULTICAST_LOST = (
     "corosync detects multicast loss after a number of token rotations, so the time of the split depends on "
     "the real cluster's message rate and on the speed of its hosts"
 )
+_SHARED_SOCKET = (
+    'the cluster "{other}" has the same group and port, and its messages are assumed to be discarded; '
+    "this needs separate keys, which corosync 3 cannot use with the udp transport"
+)
 _VERSION_RACE = (
     "a node with an older config_version is assumed to exit in the first ring that it shares; with udp and "
     "udpu, a race at start-up can delay the comparison until the next ring"
@@ -142,6 +146,16 @@ def cluster_assumptions(variant: LoadedVariant, plan: Plan, name: str) -> Iterat
     if tool.transport.needs_multicast:
         lost = common.at_key("transport", _MULTICAST_LOST, AssumptionCode.LOSS_DETECTION)
         yield _when(AssumptionCondition.MULTICAST_LOST, lost, tool)
+        yield from _shared_socket(common, tool, plan)
+
+
+def _shared_socket(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[_Found]:
+    """Yield an assumption if another cluster sends to the same group and port."""
+    for other in plan.tools:
+        if other is tool or not isinstance(other, PlanCorosync) or not other.transport.needs_multicast:
+            continue
+        if (other.group, other.port) == (tool.group, tool.port):
+            yield _unless_installed(source.at_key("port", _SHARED_SOCKET.format(other=other.name)), tool)
 
 
 def short_consensus(token_s: float, consensus_s: float | None, node_count: int) -> str:

@@ -1,8 +1,9 @@
-"""Identifies the messages that a kronosnet cluster sends before its links can be up."""
+"""Identifies the messages that a cluster sends before a healthy network lets its ring form."""
 
 from __future__ import annotations
 
 from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.plan.types.implementations import Made
 
 
 def count_startup_messages(history: History, tool: int, sender: str, receiver: str) -> int:
@@ -19,7 +20,13 @@ def count_startup_messages(history: History, tool: int, sender: str, receiver: s
 
     if not isinstance(cluster, PlanCorosync) or sender not in cluster.hosts:
         return 0
-    together_s = min(
-        history.clusters.together_s(tool, receiver, sender), cluster.start_s + startup_s(cluster)
-    )
+    ready_s = cluster.start_s + startup_s(cluster)
+    # If installed nodes start at once, their first attempt to form a ring can end in a token timeout.
+    # Until then, they have no ring at all, whereas a node that a fault isolates forms a ring of one.
+    if cluster.made is Made.SYSTEM:
+        for node in (sender, receiver):
+            first_ring_s = history.clusters.together_s(tool, node, node)
+            if cluster.start_of(node) == cluster.start_s:
+                ready_s = max(ready_s, min(first_ring_s, cluster.start_s + cluster.token_s))
+    together_s = min(history.clusters.together_s(tool, receiver, sender), ready_s)
     return max(0, int((together_s - cluster.start_of(sender)) / cluster.period_s))
