@@ -240,5 +240,6 @@ def test_ipv6_cluster_uses_the_port_of_the_interface_with_the_ring_address(draft
         nodes += f"node {{\nname: n{number}\nnodeid: {number}\nring0_addr: fd00:44::{number}\n}}\n"
     cluster = f"totem {{\nversion: 2\ncluster_name: c\nip_version: ipv6\n}}\nnodelist {{\n{nodes}}}\n"
     switch = configuration(*ports, others=()).replace("interface Vlan44", "interface Vlan70")
-    _, network = drafted(cluster, sw1__cfg=switch, **hosts)
+    text, network = drafted(cluster, sw1__cfg=switch, **hosts)
     assert (port_of(network, "n1"), port_of(network, "n2")) == (2, 4)
+    assert "    version: 4 " in text  # The draft has no IPv6 filters, so an assumption must remain.
