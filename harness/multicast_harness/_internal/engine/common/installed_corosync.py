@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from multicast_harness._internal.analysis.observations.model import (
+    LOGGED_PAUSE,
     ClusterFormed,
     ClusterLink,
     ClusterMtu,
@@ -25,6 +26,7 @@ from multicast_harness._internal.engine.common.corosync_log import (
     CorosyncLines,
     LinkLogged,
     MtuLogged,
+    PauseLogged,
     ReloadLogged,
     ReloadNoted,
     ReloadRejected,
@@ -196,6 +198,13 @@ def _mtu(event: MtuLogged, when: EventContext) -> ClusterMtu:
     return ClusterMtu(at_s=when.at_s, tool=when.tool, host=when.host, size=event.size)
 
 
+def _pause(event: PauseLogged, when: EventContext) -> HostDisturbance:
+    detail = f'{when.host} logged "{event.message}"'
+    return HostDisturbance(
+        at_s=when.at_s, what=LOGGED_PAUSE, host=when.host, late_s=event.duration_s, detail=detail
+    )
+
+
 def _aborted(event: _StartAborted, when: EventContext) -> HostDisturbance:
     del event
     return HostDisturbance(at_s=when.at_s, what="aborted", host=when.host)
@@ -248,6 +257,7 @@ LOGGED_RECORDS: Mapping[type[Event], RecordConverter] = {
     RingLogged: _ring,
     LinkLogged: _link,
     MtuLogged: _mtu,
+    PauseLogged: _pause,
     ReloadLogged: _reload,
     ReloadRejected: _reload_rejected,
     ReloadNoted: _reload_note,

@@ -29,14 +29,15 @@ from multicast_harness._internal.analysis.observations.model import (
 from multicast_harness._internal.analysis.verdicts.crashes import describe_crashes
 from multicast_harness._internal.analysis.verdicts.host_load import describe_aborts
 from multicast_harness._internal.analysis.verdicts.judge import Verdict, judge_history, overall
+from multicast_harness._internal.analysis.verdicts.stalls import describe_stall, may_pass_through_stall
 from multicast_harness._internal.engine.common.base import Backend, Options, is_cpu_bound
 from multicast_harness._internal.engine.common.inspection import HostInspector
 from multicast_harness._internal.engine.runner.events import LabLeftRunning, Listener, PhaseEntered, Progress
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.errors import HarnessError, HostError, LabError
 from multicast_harness._internal.plan.serialize.text import digest
-from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.workloads.real_programs import runs_real_programs
 from multicast_harness._internal.scenario.source.duration import format_elapsed
 
 HOLD_PHASE = "hold"
@@ -203,11 +204,12 @@ class RunMonitor:
         plan, virtual = self._plan, self._backend.virtual
         interrupted = self._status == "interrupted"
         verdicts: tuple[Verdict, ...] = ()
-        fault = ""
+        fault, is_pass_doubtful = "", False
         if not interrupted and (error is None or runs_real_programs(plan)):
             history = History(self._kept(), plan)
             verdicts = judge_history(history, plan.expectations) if error is None else ()
             fault = _describe_fault(history)
+            is_pass_doubtful = bool(self._impaired) and may_pass_through_stall(history)
         return Outcome(
             plan=plan,
             backend=self._backend.name,
@@ -222,7 +224,9 @@ class RunMonitor:
             impairments=impairments(self._impaired, plan.speed),
             lost=any(record.count for record in self._impaired),
             delay_s=max((record.late_s for record in self._impaired), default=0.0),
+            delay_count=sum(record.what == "late" for record in self._impaired),
             fault=fault,
+            is_pass_doubtful=is_pass_doubtful,
             remarks=tuple(self._remarks),
         )
 
@@ -250,12 +254,9 @@ def impairments(records: Iterable[HostDisturbance], speed: float) -> str:
     if late_s:
         words.append(f"had scheduling delays of up to {format_elapsed(late_s)}")
     load = f"this host {' and '.join(words)}" if words else ""
+    if stall := describe_stall(records):
+        load += f" ({stall})"
     return ", and ".join(filter(None, (describe_aborts(records), load)))
-
-
-def runs_real_programs(plan: Plan) -> bool:
-    """Return whether a plan runs user programs or installed tools, which can crash."""
-    return bool(plan.programs) or any(tool.made is Made.SYSTEM for tool in plan.tools)
 
 
 def _describe_fault(history: History) -> str:

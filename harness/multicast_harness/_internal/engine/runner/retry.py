@@ -9,9 +9,15 @@ A lab that ends with an error, such as a timeout, is retried only if the host wa
 A run with a crash, an unexpected exit or forbidden output (``Outcome.fault``) is never retried. Such events
 are often rare races, which a second attempt would hide.
 
-If a suitable kernel is available, the retry uses virtual time, which has no scheduling delays.
-Otherwise the retry runs with no other lab on the host and at a lower speed, so that the same delay amounts to
-less scenario time. A verdict that still depends on host delays after the retries is inconclusive.
+A pass is retried too if a stall can have caused it, unless the model also passes.
+
+If a suitable kernel is available, the retry uses virtual time, which has no scheduling delays. Otherwise the
+retry runs at a lower speed, so that the same delay amounts to less scenario time. It runs with no other lab
+on the host after dropped frames, and if the lower speed has not helped. A verdict that still depends on host
+delays after the retries is inconclusive.
+
+A stall is different from load, because it strikes at random and is more likely to hit a longer run. A stalled
+run is therefore first repeated unchanged, and has more retries.
 """
 
 from __future__ import annotations
@@ -21,6 +27,8 @@ from dataclasses import replace
 
 from multicast_harness._internal.analysis.comparison.model import Agreement
 from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.analysis.verdicts.stalls import MIN_STALL_S
+from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.engine.runner import load
 from multicast_harness._internal.engine.runner.backends import DEFAULT, VIRTUAL, create
 from multicast_harness._internal.engine.runner.outcome import Outcome
@@ -28,16 +36,19 @@ from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.engine.runner.sensitivity import is_predictable, statuses_of
 from multicast_harness._internal.errors import ExitCode, HarnessError, LabError
-from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.plan.workloads.real_programs import installed_clusters
 from multicast_harness._internal.scenario.source.duration import format_elapsed
 
 MAX_RETRIES = 2
-"""The maximum number of times that a run is retried in real time.
+"""The number of slower retries in real time. One more follows if the last did not run alone.
 
 In virtual time, a single retry is conclusive.
 """
+MAX_REPETITIONS = 3
+"""The maximum number of times that a stalled run is repeated unchanged."""
+_OVERLOAD_DELAYS_PER_S = 2.0
+"""The rate of delays above which the host is constantly overloaded, so that a repetition would not help."""
 MIN_SUSPENSION_S = 2.0
 """The shortest stall, in seconds of wall-clock time, that counts as a suspension rather than as a delay."""
 SLOWDOWN_FACTOR = 4.0
@@ -65,21 +76,21 @@ def plan_retry(request: RunRequest, outcome: Outcome, earlier: Sequence[Outcome]
     Return None if the outcome is final.
     """
     if request.backend.partition(":")[0] == VIRTUAL:
-        if not earlier or outcome.error is None or outcome.interrupted or _describe_fault(outcome):
+        is_usable = outcome.error is None and not (
+            outcome.impairments and outcome.status is Status.INCONCLUSIVE
+        )
+        if not earlier or is_usable or outcome.interrupted or _describe_fault(outcome):
             return None
-        first = earlier[0]  # the virtual kernel does not work here; fall back to real time
-        return _exclusive_retry(replace(request, plan=first.plan, backend=first.backend, suffix=""), 0)
-    in_real_time = sum(attempt.backend != VIRTUAL for attempt in earlier)
-    if not _should_retry(request, outcome, in_real_time):
+        first = earlier[0]
+        return _in_real_time(replace(request, plan=first.plan, backend=DEFAULT, suffix=""), first)
+    if not _should_retry(request, outcome):
         return None
-    return (None if earlier else _in_virtual_time(request)) or _exclusive_retry(request, in_real_time)
+    return (None if earlier else _in_virtual_time(request)) or _in_real_time(request, outcome)
 
 
 def is_final(request: RunRequest, outcome: Outcome) -> bool:
     """Return whether an outcome is final, meaning that the run will not be retried."""
-    _, alone, number = request.suffix.partition("-alone")
-    earlier = int(number.removeprefix("-") or 1) if alone else 0
-    return not _should_retry(request, outcome, earlier)
+    return not _should_retry(request, outcome)
 
 
 def remark(spoilt: Sequence[Outcome], last: Outcome) -> str:
@@ -90,16 +101,29 @@ def remark(spoilt: Sequence[Outcome], last: Outcome) -> str:
     if last.backend == VIRTUAL:
         return f"retried in virtual time because {why} during the first run{seen}"
     broken = "".join(
-        f"; a retry in virtual time failed: {attempt.error}"
+        f"; a retry in virtual time failed: {_describe_virtual_failure(attempt)}"
         for attempt in spoilt
         if attempt.backend == VIRTUAL
     )
     count = len(spoilt) - bool(broken)
     times = "" if count == 1 else f" {count} times"
     slower = f" at speed {last.plan.speed:g}" if last.plan.speed != first.plan.speed else ""
-    return (
-        f"retried{times}{slower} with no other labs running, because {why} during the first run{seen}{broken}"
-    )
+    return f"retried{times}{slower} because {why} during the first run{seen}{broken}"
+
+
+def _describe_virtual_failure(attempt: Outcome) -> str:
+    """Return the first line of an attempt's error. Its run folder has the kernel's console output."""
+    return str(attempt.error or attempt.impairments).partition("\n")[0].removesuffix(":")
+
+
+def with_stall_assumption(outcome: Outcome) -> Outcome:
+    """Add an assumption to the last attempt of a run if it has passed, possibly because of a stall."""
+    if not _is_unconfirmed_pass(outcome):
+        return outcome
+    reason = f"{outcome.impairments}, which may have caused an expected symptom or shortened a fault"
+    assumption = AssumptionCode.HOST_LOAD.assumption(file=str(outcome.plan.file), reason=reason)
+    verdicts = (replace(item, assumptions=(*item.assumptions, assumption)) for item in outcome.verdicts)
+    return replace(outcome, verdicts=tuple(verdicts))
 
 
 def explain_no_retry(request: RunRequest, outcome: Outcome) -> str:
@@ -139,12 +163,23 @@ def _describe_fault(outcome: Outcome) -> str:
     return outcome.fault or (outcome.other.fault if outcome.other is not None else "")
 
 
-def _should_retry(request: RunRequest, outcome: Outcome, earlier: int) -> bool:
-    if not request.retry or earlier >= MAX_RETRIES or request.hold or outcome.interrupted:
+def _should_retry(request: RunRequest, outcome: Outcome) -> bool:
+    if not request.retry or request.hold or outcome.interrupted:
+        return False
+    was_last_resort = request.alone and request.slowdowns >= MAX_RETRIES
+    if was_last_resort and not _is_repeated_unchanged(request, outcome):
         return False
     if _describe_fault(outcome) or not _may_depend_on_load(request, outcome):
         return False
-    return not earlier or bool(describe_disturbance(outcome))  # otherwise the host is not the cause
+    is_first = not request.slowdowns and not request.repetitions
+    return is_first or bool(describe_disturbance(outcome))  # otherwise the host is not the cause
+
+
+def _is_repeated_unchanged(request: RunRequest, outcome: Outcome) -> bool:
+    lab = outcome.other if outcome.virtual and outcome.other is not None else outcome
+    is_stalled = lab.error is None and lab.delay_s >= MIN_STALL_S * lab.plan.speed
+    is_overloaded = lab.delay_count > _OVERLOAD_DELAYS_PER_S * max(1.0, lab.real_s)
+    return is_stalled and not is_overloaded and request.repetitions < MAX_REPETITIONS
 
 
 def _may_depend_on_load(request: RunRequest, outcome: Outcome) -> bool:
@@ -158,7 +193,7 @@ def _may_depend_on_load(request: RunRequest, outcome: Outcome) -> bool:
         # The run has no expectations. Delays are visible in the records, so they cause a retry only if they
         # exceed the request's ``max_delay_s``.
         return outcome.lost or (request.max_delay_s is not None and outcome.delay_s > request.max_delay_s)
-    if outcome.status is Status.INCONCLUSIVE:
+    if outcome.status is Status.INCONCLUSIVE or _is_unconfirmed_pass(outcome):
         return True
     is_disturbed_failure = outcome.exit_code is ExitCode.FAILED and bool(describe_disturbance(outcome))
     if not is_disturbed_failure or _is_unnoticed_by_corosync(outcome):
@@ -172,14 +207,10 @@ def _is_unnoticed_by_corosync(outcome: Outcome) -> bool:
     The model cannot confirm the failure of such a run. The run takes minutes, so some delay is almost
     certain, and a retry cannot be slower than real time.
     """
-    clusters = _installed_clusters(outcome.plan)
+    clusters = installed_clusters(outcome.plan)
     if not clusters or outcome.plan.programs or outcome.lost or not outcome.delay_s:
         return False
     return all(outcome.delay_s < UNNOTICED_TOKEN_SHARE * cluster.token_s for cluster in clusters)
-
-
-def _installed_clusters(plan: Plan) -> list[PlanCorosync]:
-    return [tool for tool in plan.tools if isinstance(tool, PlanCorosync) and tool.made is Made.SYSTEM]
 
 
 def _fails_without_delays(outcome: Outcome) -> bool:
@@ -190,7 +221,17 @@ def _fails_without_delays(outcome: Outcome) -> bool:
     """
     if outcome.lost or not outcome.delay_s or not is_predictable(outcome):
         return False
-    predicted = predict(outcome.plan).outcome
+    return _is_confirmed_by_model(outcome)
+
+
+def _is_unconfirmed_pass(outcome: Outcome) -> bool:
+    if outcome.status is not Status.PASSED or not outcome.is_pass_doubtful:
+        return False
+    return not (is_predictable(outcome) and _is_confirmed_by_model(outcome))
+
+
+def _is_confirmed_by_model(outcome: Outcome) -> bool:
+    predicted = outcome.other or predict(outcome.plan).outcome
     if predicted.interrupted:
         raise KeyboardInterrupt
     return statuses_of(predicted) == statuses_of(outcome)
@@ -216,18 +257,20 @@ def _in_virtual_time(request: RunRequest) -> RunRequest | None:
 
 
 def _is_expensive(plan: Plan) -> bool:
-    """Return whether a plan would be expensive to run in virtual time.
-
-    A plan is expensive if it delivers very many datagrams, or if it runs the real corosync, which busy-waits.
-    """
-    waits = bool(_installed_clusters(plan))
-    return waits or load.deliveries_per_second(plan) * plan.duration_s > MAX_VIRTUAL_DELIVERIES
+    """Return whether a plan delivers too many datagrams for a retry in virtual time."""
+    return load.deliveries_per_second(plan) * plan.duration_s > MAX_VIRTUAL_DELIVERIES
 
 
-def _exclusive_retry(request: RunRequest, earlier: int) -> RunRequest:
-    number = "" if earlier == 0 else f"-{earlier + 1}"
-    suffix = f"{request.suffix.partition('-alone')[0]}-alone{number}"
-    return replace(request, plan=_slower(request.plan), suffix=suffix)
+def _in_real_time(request: RunRequest, outcome: Outcome) -> RunRequest:
+    if _is_repeated_unchanged(request, outcome):
+        retry = replace(request, repetitions=request.repetitions + 1)
+    else:
+        plan = _slower(request.plan)
+        is_slowest = request.slowdowns >= MAX_RETRIES or plan.speed == request.plan.speed
+        retry = replace(request, plan=plan, slowdowns=request.slowdowns + 1, alone=outcome.lost or is_slowest)
+    count = retry.slowdowns + retry.repetitions
+    number = "" if count == 1 else f"-{count}"
+    return replace(retry, suffix=f"{request.suffix.partition('-retry')[0]}-retry{number}")
 
 
 def _slower(plan: Plan) -> Plan:

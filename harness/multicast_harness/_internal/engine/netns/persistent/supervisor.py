@@ -177,6 +177,10 @@ class Supervisor:
         for process in self._processes:
             self._drain(process)
 
+    def has_paused_program(self, host: str) -> bool:
+        """Return whether a program on a host has been paused deliberately."""
+        return any(process.host == host and process.is_stopped for process in self._processes)
+
     def close(self) -> None:
         """Record the remaining output and kill all programs."""
         try:

@@ -39,7 +39,7 @@ _LINKS = (
         r"Marking (?:seqid \d+ )?ringid (?P<link>\d) .*FAULTY",
     ),
     *rule(K.LINK_UP, rf"\w+: {shared.LINK_UP.pattern}", r"Automatically recovered ring (?P<link>\d)"),
-    *rule(K.MTU_RESET, r"link: Resetting MTU for link (?P<link>\d) because host (?P<peer>\d{1,10}) joined"),
+    *rule(K.MTU_RESET, shared.MTU_RESET.pattern),
     *rule(K.LINK_CONFIGURED, r"Configured link number (?P<link>\d)(?!: local addr: (?:127\.|::1,))"),
     *rule(K.NO_LINKS, r"host: host: (?P<peer>\d{1,10}) has (?:no|0) active links"),
     *rule(
@@ -206,12 +206,7 @@ _PROCESS = (
         K.EXITED, r"Corosync Cluster Engine exiting with status (?P<code>-?\d{1,3})", detail="status {code}"
     ),
     *rule(K.EXITED, r"(?:cman k|K)illed by node (?P<node>\d{1,10})", detail="killed by node {node}"),
-    *rule(
-        K.PAUSE,
-        r"Corosync main process was not scheduled (?:\(@\d+\) )?for (?P<ms>\d{1,12})",
-        r"Process pause detected for (?P<ms>\d{1,12}) ms",
-        detail="{ms} ms",
-    ),
+    *rule(K.PAUSE, shared.NOT_SCHEDULED, shared.PAUSE_DETECTED, detail="{ms} ms"),
     *rule(K.SERVICE_ERROR, r"\*\*\* \S+ can't mcast to group", detail="a CPG client"),
     *rule(K.WATCHDOG_EXPIRED, r"NOT tickling the watchdog"),
 )
