@@ -11,12 +11,13 @@ from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.errors import HarnessError
 
 from benchmarks.accuracy.systemd_nodes.sandbox import find_missing_prerequisite
+from benchmarks.agreement.host_tools.comparison import IFUPDOWN_PACKAGES
 from benchmarks.agreement.runbook_lab.machine import TOOLS
 from benchmarks.runner.index import Benchmark
 from support.reference.machine import IFUPDOWN2
 
 _BACKENDS = {"labs": backends.DEFAULT, "kernel": backends.VIRTUAL}
-_UNPACKED = {"ifupdown2": IFUPDOWN2, "node-tools": TOOLS}
+_UNPACKED = {"ifupdown": IFUPDOWN_PACKAGES, "ifupdown2": [IFUPDOWN2], "node-tools": [TOOLS]}
 
 
 def find_skip_reason(benchmark: Benchmark) -> str:
@@ -35,7 +36,9 @@ def _describe_missing(need: str) -> str:
     if need == "node-root":
         return find_missing_prerequisite()
     if need in _UNPACKED:
-        return "" if _UNPACKED[need].exists() else f"{need} has not been unpacked; fix: run .ci/{need}"
+        missing = next((folder.name for folder in _UNPACKED[need] if not folder.exists()), "")
+        script = need if need == "node-tools" else f"unpack {missing}"
+        return missing and f"{missing} has not been unpacked; fix: run .ci/{script}"
     if need.startswith("python:"):
         package = need.removeprefix("python:")
         return "" if find_spec(package) else f"{package} is missing; fix: .venv/bin/pip install {package}"

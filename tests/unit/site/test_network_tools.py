@@ -1,4 +1,4 @@
-"""The host model follows the network tool. The expected values were observed with the real tools."""
+"""The host model follows the network tool."""
 
 import pytest
 from multicast_harness._internal.assumptions import AssumptionCode
@@ -62,6 +62,18 @@ def test_naming_the_tool_resolves_a_disagreement(text, vague, exact):
     doubts = tool_doubts(read(text, network_tool=vague).device)
     assert {doubt.code for doubt in doubts} == {AssumptionCode.NETWORK_TOOL}
     assert not list(tool_doubts(read(text, network_tool=exact).device))
+
+
+def test_bond_after_its_bridge_is_a_doubt_with_ifupdown():
+    bridge, bond = BRIDGE.replace("eno1", "bond0"), BOND.format(1)
+    assert [doubt.interface for doubt in tool_doubts(read(bridge + bond).device)] == ["bond0"]
+    assert not list(tool_doubts(read(bond + bridge).device))
+    assert not list(tool_doubts(read(bridge + bond, network_tool="ifupdown2").device))
+
+
+def test_miimon_with_an_ignored_arp_monitor_is_a_doubt_with_ifupdown2():
+    device = read(BOND.format(1) + ARP + " bond-miimon 100\n", network_tool="ifupdown2").device
+    assert [doubt.code for doubt in tool_doubts(device)] == [AssumptionCode.ARP_MONITOR]
 
 
 def test_option_with_two_values_is_a_doubt():

@@ -36,8 +36,10 @@ def diagnose_case(  # noqa: PLR0913  one parameter for each option
     """Find the cause of a fault, reproduce it in the model and search for a fix, as ``mcast diagnose`` does.
 
     ``files`` names archives, folders and files. ``flows`` specifies the multicast of an application, or a
-    further need, in the syntax of ``--flow``. ``platform``, ``vlan``, ``profile``, ``fencing`` and
-    ``ignore_needs`` are site options. ``within_s`` limits the processor time for the predictions, and 0 skips
+    further need, in the syntax of ``--flow``. ``platform``, ``network_tool``, ``vlan``, ``profile``,
+    ``fencing`` and ``ignore_needs`` are site options.
+
+    ``within_s`` limits the processor time for the predictions, and 0 skips
     the model. If ``lab`` is true and the model verifies no fix, the site is restored in a replica.
     ``lab_within_s`` limits the experiments on it, by default to 300 s in virtual time and 1,200 s otherwise.
 

@@ -49,8 +49,10 @@ def import_configurations(
 ) -> LoadedVariant:
     """Create a scenario from configuration files, folders and archives, as ``mcast import`` does.
 
-    ``vlan``, ``platform``, ``profile`` and ``fencing`` are site options. The scenario is written to ``path``,
-    which must not exist, or to a temporary file. Results list the guesses and the ignored input as
+    ``vlan``, ``platform``, ``network_tool``, ``profile`` and ``fencing`` are site options. The scenario is
+    written to ``path``, which must not exist, or to a temporary file.
+
+    Results list the guesses and the ignored input as
     assumptions. Raises HarnessError if a file cannot be read or is not a configuration.
     """
     if path is not None and Path(path).exists():

@@ -87,6 +87,12 @@ class MtuResolver:
         return ""
 
     def _may_follow_lower_devices(self, interface: HostInterface) -> bool:
+        if (
+            interface.kind == "vlan" and self._tool is Tool.IFUPDOWN
+        ):  # Another VLAN may raise the parent later.
+            parent = self._interfaces[interface.parent]
+            is_raised = self.requested(parent) != self._requested_by_ifupdown(parent, 0)
+            return is_raised and not self.requested(interface)
         if interface.kind == "vlan":  # NetworkManager updates an inherited MTU only with the addresses.
             return self._tool is Tool.NETWORK_MANAGER and not (interface.mtu or interface.addresses)
         if not self._is_linux_bridge(interface):
@@ -94,7 +100,7 @@ class MtuResolver:
         if self._tool is Tool.NETWORKD:  # Older kernels do not keep an MTU that a bridge is created with.
             return bool(self.requested(interface))
         # ifupdown2 skips the reset if its cache does not show the new port yet.
-        is_reset = self._tool in IFUPDOWN2 and not interface.mtu
+        is_reset = self._tool in IFUPDOWN2 and self.requested(interface) == STANDARD_MTU
         users = (other for other in self._interfaces.values() if interface.name in {other.name, other.parent})
         return is_reset and any(user.addresses for user in users)
 

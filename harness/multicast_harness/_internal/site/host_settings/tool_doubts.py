@@ -38,6 +38,7 @@ def tool_doubts(device: Device) -> Iterator[ToolDoubt]:
         reason = f"{name} sets {option} twice, and {format_tools(tools)} may not use the last value"
         yield ToolDoubt(name, option, reason)
     if Tool.IFUPDOWN in tools:
+        yield from _late_bonds(device)
         for name, option in device.tooling.ifupdown2_options:
             effects = {tool: "ignored" if tool is Tool.IFUPDOWN else "applied" for tool in tools}
             yield from _disagreement(name, option, effects)
@@ -62,13 +63,28 @@ def _linux_bonds(device: Device) -> list[Port]:
     ]
 
 
+def _late_bonds(device: Device) -> Iterator[ToolDoubt]:
+    """Yield the bonds that ifupdown, which follows the ``auto`` lines, creates too late or never."""
+    bonds = {bond.name for bond in _linux_bonds(device)}
+    for name in device.start_classes:
+        interface = device.network.interfaces.get(name)
+        if interface is None:
+            continue
+        bonds -= {name, interface.master}  # A member with bond-master starts its bond.
+        for lower in device.network.lower(interface):
+            if lower.name in bonds:
+                reason = (
+                    f"ifupdown needs an auto line for {lower.name} before that of {name}, unlike ifupdown2"
+                )
+                yield ToolDoubt(lower.name, "auto", reason)
+
+
 def _bond_doubts(bond: Port, tools: tuple[Tool, ...]) -> Iterator[ToolDoubt]:
     has_both_monitors = bond.settings.get("miimon") and "arp_interval" in bond.settings
-    if has_both_monitors and not BOND_OPTIONS["arp_interval"].is_ignored(tools, bond_mode(bond)):
-        reason = (
-            f"{bond.name} sets both the MII monitor and the ARP monitor, which the kernel does not permit"
-        )
-        yield ToolDoubt(bond.name, "arp_interval", reason)
+    # ifupdown2 3.9 discards miimon even in the modes in which it ignores the ARP monitor.
+    if has_both_monitors and tools != (Tool.IFUPDOWN2_3_0,):
+        reason = f"{bond.name} sets both miimon and arp_interval, and may run neither monitor; remove one"
+        yield ToolDoubt(bond.name, "arp_interval", reason, AssumptionCode.ARP_MONITOR)
     effective = {tool: effective_bond_options(bond, (tool,)) for tool in tools}
     for key, row in BOND_OPTIONS.items():
         value = bond.settings.get(key)
