@@ -180,7 +180,7 @@ class Adviser:
         if unmonitored and not set(trial.failure.kinds) <= _SILENT | _HOSTS | {FailureKind.QUERIER}:
             yield Candidate(
                 kind=RemedyKind.MIIMON,
-                text="Set miimon to 100 ms, so that the bonds notice a lost carrier. Remove any arp_interval.",
+                text="Set miimon to 100 ms, so that the bonds notice a lost carrier. Unset arp_interval.",
                 edits=tuple(((*loc, "miimon"), "100ms") for loc in unmonitored),
             )
 
