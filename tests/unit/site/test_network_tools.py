@@ -7,7 +7,7 @@ from multicast_harness._internal.ingest.configs.read import read
 from multicast_harness._internal.site.attachments import FrameTracer
 from multicast_harness._internal.site.host_settings.defaults import is_default, resolve_settings
 from multicast_harness._internal.site.host_settings.tool_doubts import tool_doubts
-from multicast_harness._internal.site.network_tools import ANY_IFUPDOWN, IFUPDOWN2
+from multicast_harness._internal.site.host_settings.tools import ANY_IFUPDOWN, IFUPDOWN2
 
 BRIDGE = "auto br0\niface br0 inet static\n address 10.0.0.1/24\n bridge-ports eno1\n"
 JUMBO_CARD = "iface eno1 inet manual\n mtu 9000\n"

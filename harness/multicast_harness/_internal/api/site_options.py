@@ -9,7 +9,7 @@ from multicast_harness._internal.api.scenarios import FilePath
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.plan.types.fencing import FencingKind
 from multicast_harness._internal.scenario.source import closest
-from multicast_harness._internal.site.network_tools import TOOL_CHOICES
+from multicast_harness._internal.site.host_settings.tools import TOOL_CHOICES
 from multicast_harness._internal.site_options import NO_FENCING, SiteOptions, resolve_platform
 
 FENCING_POLICIES = (*(kind.value for kind in FencingKind), NO_FENCING)

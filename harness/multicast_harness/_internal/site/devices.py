@@ -12,8 +12,8 @@ from dataclasses import dataclass, field
 from enum import Enum, StrEnum, auto
 
 from multicast_harness._internal.site.cluster import ClusterConfig
+from multicast_harness._internal.site.host_settings.tools import Tooling
 from multicast_harness._internal.site.hosts import HostInterface, HostNetwork, HostRoute
-from multicast_harness._internal.site.network_tools import Tooling
 from multicast_harness._internal.site.tree_settings import INHERITED, TreeSettings
 
 

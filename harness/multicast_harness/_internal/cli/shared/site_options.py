@@ -10,7 +10,7 @@ import click
 from multicast_harness._internal.api.site_options import FENCING_POLICIES, platform_names
 from multicast_harness._internal.cli.shared.value_types import PlatformChoice
 from multicast_harness._internal.site.flows import SYNTAX
-from multicast_harness._internal.site.network_tools import TOOL_CHOICES
+from multicast_harness._internal.site.host_settings.tools import TOOL_CHOICES
 from multicast_harness._internal.site_options import FLAGS
 
 _F = TypeVar("_F", bound=Callable[..., object])

@@ -17,8 +17,8 @@ from multicast_harness._internal.site.host_settings.table import (
     BOND_MODES,
     BOND_OPTIONS,
 )
+from multicast_harness._internal.site.host_settings.tools import Tool
 from multicast_harness._internal.site.hosts import BRIDGE_PORT, OPTIONS
-from multicast_harness._internal.site.network_tools import Tool
 from multicast_harness._internal.site.port_trees import FORWARD_DELAY_S, MAX_AGE_S
 
 KERNEL_DEFAULTS = {**OPTIONS, "bridge": {**OPTIONS["bridge"], "mcast_snooping": "1"}}

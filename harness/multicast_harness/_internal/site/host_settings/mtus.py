@@ -12,8 +12,8 @@ set, and a VLAN interface starts with the MTU of its parent, which it cannot exc
 from __future__ import annotations
 
 from multicast_harness._internal.site.devices import STANDARD_MTU, Device
+from multicast_harness._internal.site.host_settings.tools import IFUPDOWN2, Tool
 from multicast_harness._internal.site.hosts import OVS_INTERNAL, HostInterface
-from multicast_harness._internal.site.network_tools import IFUPDOWN2, Tool
 
 
 class MtuResolver:

@@ -10,7 +10,7 @@ from multicast_harness._internal.site.devices import Device, Port, Settings, Val
 from multicast_harness._internal.site.host_settings.defaults import bond_mode, effective_bond_options
 from multicast_harness._internal.site.host_settings.mtus import MtuResolver
 from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
-from multicast_harness._internal.site.network_tools import Tool, format_tools
+from multicast_harness._internal.site.host_settings.tools import Tool, format_tools
 
 
 class ToolDoubt(NamedTuple):

@@ -18,7 +18,7 @@ from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.tools import CorosyncUse
 from multicast_harness._internal.scenario.source.decoding import decode
 from multicast_harness._internal.site.changes import SiteChange, SwitchCommands
-from multicast_harness._internal.site.network_tools import TOOL_CHOICES
+from multicast_harness._internal.site.host_settings.tools import TOOL_CHOICES
 from multicast_harness._internal.site_options import NO_FENCING, SiteOptions
 from multicast_harness._internal.terminal import replace_unprintable
 

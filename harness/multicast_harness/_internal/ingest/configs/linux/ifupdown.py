@@ -25,7 +25,7 @@ from multicast_harness._internal.ingest.configs.linux.static_routes import (
 from multicast_harness._internal.ingest.configs.linux.templates import expand_templates
 from multicast_harness._internal.ingest.configs.syntax.continuation_lines import join_continuations
 from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.site.network_tools import ANY_IFUPDOWN, IFUPDOWN2, TOOL_CHOICES, Tool
+from multicast_harness._internal.site.host_settings.tools import ANY_IFUPDOWN, IFUPDOWN2, TOOL_CHOICES, Tool
 
 _BEGINS = re.compile(
     r"^(?:iface|auto|allow-[\w-]+|mapping|rename|template|vlan|source|source-directory|no-auto-down|no-scripts)$"

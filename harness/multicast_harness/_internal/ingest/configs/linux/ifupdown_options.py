@@ -30,7 +30,7 @@ from multicast_harness._internal.ingest.configs.linux.shared_rules import (
 )
 from multicast_harness._internal.site.devices import Tunnel
 from multicast_harness._internal.site.host_settings.table import BRIDGE_OPTIONS, PORT_OPTIONS
-from multicast_harness._internal.site.network_tools import Tool
+from multicast_harness._internal.site.host_settings.tools import Tool
 
 _HARMLESS = re.compile(
     r"dns-[\w-]+|gateway|metric|network|broadcast|hostname|client|vendor|leasetime|leasehours|accept-ra|autoconf"

@@ -33,7 +33,7 @@ from multicast_harness._internal.ingest.configs.linux.static_routes import (
 from multicast_harness._internal.ingest.configs.syntax.ini import Entry, Section, sections
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.host_settings.table import BRIDGE_OPTIONS
-from multicast_harness._internal.site.network_tools import Tool
+from multicast_harness._internal.site.host_settings.tools import Tool
 
 KINDS = {
     "bridge": Kind.BRIDGE,

@@ -33,7 +33,7 @@ from multicast_harness._internal.scenario.source import node as tree
 from multicast_harness._internal.scenario.source.reader import parse
 from multicast_harness._internal.site.devices import Tunnel
 from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
-from multicast_harness._internal.site.network_tools import Tool
+from multicast_harness._internal.site.host_settings.tools import Tool
 
 _KINDS = {
     "bridges": Kind.BRIDGE,

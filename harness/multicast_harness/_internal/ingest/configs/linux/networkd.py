@@ -35,7 +35,7 @@ from multicast_harness._internal.ingest.configs.syntax.ini import Entry, Section
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.devices import StaticGroup
 from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS, BRIDGE_OPTIONS, PORT_OPTIONS
-from multicast_harness._internal.site.network_tools import Tool
+from multicast_harness._internal.site.host_settings.tools import Tool
 
 _KINDS = {
     "bridge": Kind.BRIDGE,

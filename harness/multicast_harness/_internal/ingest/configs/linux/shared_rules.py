@@ -22,7 +22,7 @@ from multicast_harness._internal.ingest.configs.linux.decisions import harmless_
 from multicast_harness._internal.ingest.configs.linux.links import Host, Link
 from multicast_harness._internal.site.devices import Tunnel
 from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
-from multicast_harness._internal.site.network_tools import Tool
+from multicast_harness._internal.site.host_settings.tools import Tool
 
 _HARMLESS_BOND = re.compile(
     r"ad(?:actor)?sys(?:tem)?prio(?:rity)?=.*|usecarrier=(?:1|yes|on)"

@@ -14,8 +14,8 @@ from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.host_settings.tool_doubts import ToolDoubt, ignored_options, tool_doubts
+from multicast_harness._internal.site.host_settings.tools import ANY_IFUPDOWN, IFUPDOWN2
 from multicast_harness._internal.site.hosts import HostInterface
-from multicast_harness._internal.site.network_tools import ANY_IFUPDOWN, IFUPDOWN2
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
 from multicast_harness._internal.workflows.change_check.hosts.combinations import rejected_combinations
 

@@ -15,7 +15,7 @@ from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
 from multicast_harness._internal.site.cluster import Program
 from multicast_harness._internal.site.host_files import HostFile
-from multicast_harness._internal.site.network_tools import Tool
+from multicast_harness._internal.site.host_settings.tools import Tool
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.procedures.ordering.kernel_state import NetworkChange
 
