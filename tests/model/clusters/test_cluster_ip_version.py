@@ -52,3 +52,9 @@ def test_version_key_overrides_the_node_list_with_an_assumption(tmp_path):
     plan = plan_with(tmp_path, IPV6, "transport: udpu", "version: 4")
     assert plan.tools[0].version == 4
     assert AssumptionCode.CLUSTER_SETTING in {item.code for item in plan.assumptions}
+
+
+@pytest.mark.parametrize(("keys", "is_assumed"), [("", True), ("version: 4", False)])
+def test_node_names_in_a_network_with_ipv6_need_an_assumption(tmp_path, keys, is_assumed):
+    plan = plan_with(tmp_path, "ring0_addr: n{}", "transport: knet", keys)
+    assert (AssumptionCode.CLUSTER_SETTING in {item.code for item in plan.assumptions}) is is_assumed

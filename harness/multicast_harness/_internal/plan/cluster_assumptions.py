@@ -266,6 +266,15 @@ def _omitted_parts(source: _Source, tool: PlanCorosync) -> Iterator[Assumption]:
         yield source.at_gap(Gap(line=device.line, text=quote("host", device.value), reason=reason))
 
 
+def _may_resolve_to_ipv6(source: _Source) -> bool:
+    """Return whether the node list has names, and neither file selects IPv4 in a network with IPv6."""
+    if source.value("ip_version") in {"ipv4", "ipv4-6"} or "version" in source.written.model_fields_set:
+        return False
+    network = source.variant.scenario.network
+    has_ipv6 = "subnet6" in network.model_fields_set or any(node.address6 for node in network.nodes.values())
+    return has_ipv6 and any(literal_address(address.value) is None for address in source.audit.addresses)
+
+
 def _addresses(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[Assumption]:
     """Yield an assumption for each corosync address setting that conflicts with the simulated cluster
     network.
@@ -282,6 +291,9 @@ def _addresses(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[Assu
         found.version != tool.version for found in literals
     ):
         reason = f"all links run over IPv{tool.version}, but the configuration uses IPv{other_version}"
+        yield source.at_key("ip_version", reason)
+    elif tool.version == 4 and _may_resolve_to_ipv6(source):
+        reason = 'the node names are assumed to resolve to IPv4 addresses; set "version" on the cluster'
         yield source.at_key("ip_version", reason)
     interfaces = Counter(host.owner for host in plan.hosts)
     hosts = [plan.host(name) for name in tool.endpoints(tool.knet.links[0])]
