@@ -83,6 +83,12 @@ class ArgumentError(HarnessError, ValueError):
         super().__init__(message)
 
 
+class ImageError(HarnessError):
+    """Raised when an image cannot be prepared. Unlike HostError, it never causes pytest to skip a test."""
+
+    exit_code = ExitCode.BAD_INPUT
+
+
 class HostError(HarnessError):
     """Raised when this host lacks a requirement. The message states what is missing and how to fix it."""
 

@@ -1,0 +1,26 @@
+"""The description of an image that is ready for use."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+
+DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PreparedImage:
+    """An unpacked image, with the settings of its default process."""
+
+    root: Path
+    """The absolute path of the root file system. All labs share it, so they must not write to it."""
+    digest: str
+    """The identity of the content, as ``sha256:HEX``."""
+    command: tuple[str, ...] = ()
+    """The entry point followed by its default arguments, or nothing if the image has no command."""
+    environment: tuple[tuple[str, str], ...] = (("PATH", DEFAULT_PATH),)
+    directory: str = "/"
+    uid: int = 0
+    gid: int = 0
+    groups: tuple[int, ...] = ()
+    """The user's supplementary groups."""
