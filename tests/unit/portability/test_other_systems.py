@@ -291,7 +291,7 @@ def test_a_folder_has_one_lock_at_a_time(platform, tmp_path):
     (tmp_path / "run").mkdir()
     code = """\
 import os, pathlib
-from multicast_harness._internal.engine.runner.locks import try_lock
+from multicast_harness._internal.engine.locks import try_lock
 folder = pathlib.Path("run")
 first = try_lock(folder)
 second = try_lock(folder.absolute())

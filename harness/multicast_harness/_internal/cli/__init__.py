@@ -51,6 +51,7 @@ _COMMANDS = {
     "rehearse": "Rehearse a rollout in a replica, and find a safe order.",
     "doctor": "Check whether labs can run on this host.",
     "kernel": "Build and list kernels for labs in virtual time.",
+    "image": "Prepare, list and remove the images that nodes run from.",
     "mininet": "Show how to use the switch profiles and topologies in Mininet.",
     "omping": "Test unicast and multicast between hosts, like omping.",
     "ssmpingd": "Respond to ssmping and asmping requests.",
@@ -74,7 +75,7 @@ _SUBPACKAGES = {
     "scenarios": ("check", "plan", "draw", "run", "predict", "what-if", "search"),
     "review": ("explain", "watch", "report", "judge"),
     "lab": ("up", "ps", "exec", "shell", "set", "traffic", "capture", "down"),
-    "setup": ("doctor", "kernel", "mininet", "schema", "profiles", "platforms", "calibrate"),
+    "setup": ("doctor", "kernel", "image", "mininet", "schema", "profiles", "platforms", "calibrate"),
 }
 """The commands that each subpackage implements. All other commands are probe tools."""
 _WITHOUT_HEARTBEAT = frozenset(
@@ -89,7 +90,7 @@ _GROUPS = {
     "Work in a persistent lab": "up ps exec shell set traffic capture down",
     "Diagnose a live network": "collect diagnose listen read omping ssmping asmping ssmpingd mcfirst tools",
     "Import and fix configurations": "import fix emit check-change rehearse",
-    "Setup and reference": "doctor kernel mininet schema profiles platforms calibrate",
+    "Setup and reference": "doctor kernel image mininet schema profiles platforms calibrate",
 }
 """The headings in ``mcast --help``, each with the names of the commands listed under it."""
 _SIMILAR_COMMANDS = {

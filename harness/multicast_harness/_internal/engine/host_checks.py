@@ -129,6 +129,9 @@ def _tools() -> Iterator[Finding]:
             "the nsenter commands printed by mcast run --hold (mcast shell works without it)",
         ),
         ("tcpdump", "tcpdump", "tcpdump on the nodes of a persistent lab (mcast capture works without it)"),
+        ("mmdebstrap", "mmdebstrap", "images of Debian releases"),
+        ("skopeo", "skopeo", "images from archives and registries"),
+        ("umoci", "umoci", "images from archives and registries"),
         ("mnexec", "mininet", "labs built by Mininet (--backend mininet)"),
     ):
         path = shutil.which(tool) or shutil.which(tool, path=_SYSTEM_PATH)

@@ -13,8 +13,8 @@ import shutil
 from dataclasses import dataclass
 from pathlib import Path
 
+from multicast_harness._internal.engine.locks import try_lock
 from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.engine.runner.locks import try_lock
 from multicast_harness._internal.engine.runner.paths import relative_path
 from multicast_harness._internal.errors import HostError, Problem, ScenarioError, write_error
 from multicast_harness._internal.plan.types.model import Plan

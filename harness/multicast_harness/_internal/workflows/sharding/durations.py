@@ -16,8 +16,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from multicast_harness import shipped
+from multicast_harness._internal.engine.locks import try_lock
 from multicast_harness._internal.engine.runner.load import expected_real_s
-from multicast_harness._internal.engine.runner.locks import try_lock
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.paths import relative_path
 from multicast_harness._internal.files import write_atomically

@@ -17,10 +17,11 @@ else:
     _HAS_FLOCK = True
 
 
-def try_lock(folder: Path) -> int | None:
+def try_lock(folder: Path, *, shared: bool = False) -> int | None:
     """Lock a folder without waiting, and return the descriptor that holds the lock.
 
-    Return None if the folder is already locked or does not exist. Raises OSError.
+    Return None if the folder is already locked or does not exist. Several ``shared`` locks can coexist,
+    except on Windows. Raises OSError.
     """
     try:
         descriptor = _open(folder)
@@ -28,7 +29,7 @@ def try_lock(folder: Path) -> int | None:
         return None
     is_locked = False
     try:
-        is_locked = _lock(descriptor)
+        is_locked = _lock(descriptor, shared=shared)
     finally:
         if not is_locked:
             os.close(descriptor)
@@ -49,11 +50,12 @@ def _open(folder: Path) -> int:
     return os.open(locks / name, os.O_RDWR | os.O_CREAT, 0o600)
 
 
-def _lock(descriptor: int) -> bool:
+def _lock(descriptor: int, *, shared: bool) -> bool:
     """Try to lock a file descriptor. Return False if the lock is already held through another descriptor."""
     try:
         if sys.platform != "win32" and _HAS_FLOCK:
-            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            mode = fcntl.LOCK_SH if shared else fcntl.LOCK_EX
+            fcntl.flock(descriptor, mode | fcntl.LOCK_NB)
         elif sys.platform == "win32":
             import msvcrt  # noqa: PLC0415  exists only on Windows
 

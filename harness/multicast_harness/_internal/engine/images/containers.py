@@ -1,0 +1,136 @@
+"""Unpack container images from archives, OCI layouts and registries.
+
+skopeo copies an image into an OCI layout and verifies its digests. It also reads the user's credentials, which
+the harness never sees. umoci applies the layers, confines their paths to the image, and resolves the user.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import lzma
+import os
+import re
+import tarfile
+import zlib
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+from multicast_harness._internal.engine.images import limits
+from multicast_harness._internal.engine.images.prepared import PreparedImage
+from multicast_harness._internal.engine.images.runtime_config import CONFIG_FILE, describe_bundle
+from multicast_harness._internal.engine.images.workspace import Workspace, require_tools
+from multicast_harness._internal.errors import HostError, ImageError
+
+LAYOUT_FILE = "oci-layout"
+_MIN_UMOCI = (0, 4, 7)
+"""In older versions, a layer can write outside the image (CVE-2021-29136)."""
+_SKOPEO = ("skopeo", "--tmpdir=.")
+_REGISTRY_TIMEOUT = "--command-timeout=60s"
+
+
+def unpack_archive(archive: Path, workspace: Workspace) -> PreparedImage:
+    """Unpack an archive from ``docker save`` or in OCI format."""
+    transport = _archive_transport(archive)
+    return _unpack_local(transport, archive, workspace)
+
+
+def unpack_layout(layout: Path, workspace: Workspace) -> PreparedImage:
+    """Unpack the image in an OCI layout."""
+    return _unpack_local("oci", layout, workspace)
+
+
+def pull(reference: str, workspace: Workspace) -> PreparedImage:
+    """Download an image from a registry, and unpack it."""
+    _check_tools(workspace)
+    # As in Docker, a digest overrides a tag. skopeo rejects a reference that has both.
+    name = "docker://" + re.sub(r":[^:/@]+@", "@", reference)
+    inspect = (*_SKOPEO, _REGISTRY_TIMEOUT, "inspect", "--raw", name)
+    manifest = workspace.run("contacting the registry", inspect)
+    # A manifest for several platforms lists no layers. Its size is checked during the download.
+    layers = _parse_object(manifest).get("layers") or ()
+    limits.check_size(layer.get("size", 0) for layer in layers)
+    # Continue with the digest, because the tag may move during the download.
+    repository = re.sub(r"(@sha256)?:[^:/]+$", "", name)
+    return _unpack(f"{repository}@{_digest(manifest)}", "downloading", workspace)
+
+
+def _unpack_local(transport: str, path: Path, workspace: Workspace) -> PreparedImage:
+    _check_tools(workspace)
+    # The tools would interpret a colon in a path as the start of a tag, so they get only relative names.
+    (workspace.folder / "source").symlink_to(path)
+    return _unpack(f"{transport}:source", "verifying", workspace)
+
+
+def _unpack(name: str, activity: str, workspace: Workspace) -> PreparedImage:
+    """Unpack the image that has a name in skopeo's syntax. ``activity`` describes the copying."""
+    raw_config = workspace.run("reading the configuration", (*_SKOPEO, "inspect", "--config", "--raw", name))
+    config = _parse_object(raw_config)
+    limits.check_platform(f"{config.get('os')}/{config.get('architecture')}")
+
+    # umoci 0.4 cannot read zstd layers.
+    options = ("--quiet", "--remove-signatures", "--dest-compress-format=gzip", "--dest-compress-level=1")
+    copy = (*_SKOPEO, "copy", *options, name, "oci:layout:image")
+    workspace.run(activity, copy, output=workspace.folder / "layout")
+    unpack = ["umoci", "unpack", "--image=layout:image"]
+    if os.geteuid() != 0:
+        unpack.append("--rootless")
+    workspace.run("unpacking", (*unpack, workspace.bundle.name), output=workspace.root)
+
+    # The configuration lists the digests of the layers, so its digest identifies the whole image.
+    runtime_config = (workspace.bundle / CONFIG_FILE).read_bytes()
+    image = describe_bundle(runtime_config, workspace.root, _digest(raw_config))
+    settings = config.get("config") or {}
+    if not settings.get("Entrypoint") and not settings.get("Cmd"):
+        return replace(image, command=())  # umoci substitutes a shell.
+    return image
+
+
+def _archive_transport(archive: Path) -> str:
+    """Return skopeo's name for the format of an archive. Raises ImageError if it is damaged or too large."""
+    names = set()
+
+    def member_sizes(members: tarfile.TarFile) -> Iterator[int]:
+        for member in members:
+            names.add(member.name.removeprefix("./"))
+            yield member.size
+
+    try:
+        with tarfile.open(archive) as members:
+            limits.check_size(member_sizes(members))
+    except (tarfile.TarError, EOFError, zlib.error, lzma.LZMAError) as error:
+        raise ImageError("the file is truncated or is not a tar archive; save the image again") from error
+    # Since version 25, Docker writes both formats into one archive.
+    if "manifest.json" in names:
+        return "docker-archive"
+    if LAYOUT_FILE in names:
+        return "oci-archive"
+    raise ImageError(
+        "the archive has no manifest, so it is truncated or is not a container image; create it with "
+        'docker save, or extract a root file system and specify it as a "folder"'
+    )
+
+
+def _check_tools(workspace: Workspace) -> None:
+    require_tools("skopeo", "umoci")
+    output = workspace.run("starting", ("umoci", "--version"))
+    version = tuple(map(int, re.findall(rb"\d+", output)))
+    if version < _MIN_UMOCI:
+        remedy = f"install umoci {'.'.join(map(str, _MIN_UMOCI))} or later"
+        raise HostError("the installed umoci lets an image write outside the cache", remedy)
+
+
+def _parse_object(document: bytes) -> dict[str, Any]:
+    try:
+        data = json.loads(document)
+    except ValueError:
+        data = None
+    if not isinstance(data, dict):
+        raise ImageError("its manifest or configuration is not a JSON object; build the image again")
+    return data
+
+
+def _digest(document: bytes) -> str:
+    return f"sha256:{hashlib.sha256(document).hexdigest()}"

@@ -1,0 +1,60 @@
+"""Create a root file system from Debian packages with mmdebstrap.
+
+The packages are only extracted. Their maintainer scripts do not run, so no privileges are needed.
+"""
+
+from __future__ import annotations
+
+import os
+import shutil
+from pathlib import Path
+
+from multicast_harness._internal.engine.images import trees
+from multicast_harness._internal.engine.images.prepared import PreparedImage
+from multicast_harness._internal.engine.images.workspace import Workspace, require_tools
+from multicast_harness._internal.image_sources import ImageSource
+
+MIRROR_VARIABLE = "MCAST_DEBIAN_MIRROR"
+_BASE_PACKAGES = (
+    "base-files", "base-passwd", "bash", "coreutils", "dash", "grep", "libc-bin", "sed", "util-linux",
+)  # fmt: skip
+"""Essential packages, which other packages use without declaring a dependency."""
+_DEFAULT_FILES = {
+    "etc/passwd": "usr/share/base-passwd/passwd.master",
+    "etc/group": "usr/share/base-passwd/group.master",
+    "etc/nsswitch.conf": "usr/share/libc-bin/nsswitch.conf",
+}
+"""The files that the maintainer scripts of the base packages would create, each with its template."""
+_HOST_FILES = ("etc/hostname", "etc/resolv.conf", "etc/apt/sources.list")
+"""The files in which mmdebstrap stores this host's settings. A mirror's address may contain a password."""
+
+
+def bootstrap(source: ImageSource, workspace: Workspace) -> PreparedImage:
+    """Download and extract the packages of a Debian release."""
+    require_tools("mmdebstrap")
+    mode = "root" if os.geteuid() == 0 else "chrootless"
+    packages = ",".join((*_BASE_PACKAGES, *source.packages))
+    root = workspace.root
+    command = ["mmdebstrap", "--variant=extract", f"--mode={mode}", f"--include={packages}"]
+    command += [source.location, str(root), *_mirrors(workspace)]
+    workspace.bundle.mkdir()
+    workspace.run("downloading and extracting the packages", command, output=root)
+    _complete(root)
+    return PreparedImage(root=root, digest=trees.content_digest(root))
+
+
+def _mirrors(workspace: Workspace) -> list[str]:
+    """Return the mirror that the user or this host specifies. An empty list selects mmdebstrap's default."""
+    if mirror := os.environ.get(MIRROR_VARIABLE):
+        return [mirror]
+    command = ("apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages", "Label: Debian")
+    return workspace.run("selecting a mirror", command).decode().split()[:1]
+
+
+def _complete(root: Path) -> None:
+    """Add the user database, and remove the files that depend on this host."""
+    for name, template in _DEFAULT_FILES.items():
+        if (root / template).exists() and not os.path.lexists(root / name):
+            shutil.copy(root / template, root / name)
+    for name in _HOST_FILES:
+        (root / name).unlink(missing_ok=True)

@@ -1,0 +1,83 @@
+"""List, hash and delete root file systems. No function follows a symbolic link inside them."""
+
+from __future__ import annotations
+
+import hashlib
+import os
+import shutil
+import stat
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+from typing import NamedTuple
+
+KERNEL_FOLDERS = ("dev", "proc", "sys")
+"""The top-level folders that a lab provides, and that may be mount points in a user's folder."""
+
+
+class Entry(NamedTuple):
+    """A file, folder or link. ``name`` is its path relative to the root."""
+
+    name: str
+    path: str
+    status: os.stat_result
+
+
+def walk(root: Path, excluded: tuple[str, ...] = ()) -> Iterator[Entry]:
+    """Yield the entries below a folder in a fixed order, each folder before its content.
+
+    Entries that vanish or are inaccessible are left out, because a tool may still be writing the folder.
+    """
+    pending = [""]
+    while pending:
+        prefix = pending.pop()
+        try:
+            children = sorted(os.scandir(root / prefix), key=lambda child: child.name)
+        except OSError:
+            continue
+        for child in children:
+            name = prefix + child.name
+            if name in excluded:
+                continue
+            try:
+                status = child.stat(follow_symlinks=False)
+            except OSError:
+                continue
+            yield Entry(name, child.path, status)
+            if stat.S_ISDIR(status.st_mode):
+                pending.append(f"{name}/")
+
+
+def fingerprint(entries: Iterable[Entry]) -> str:
+    """Return a value that changes whenever one of the entries changes, without reading the files."""
+    digest = hashlib.sha256()
+    for name, _, status in entries:
+        # Unlike the modification time, the change time cannot be reset by a reproducible build.
+        digest.update(ascii((name, status.st_ino, status.st_size, status.st_ctime_ns)).encode())
+    return digest.hexdigest()
+
+
+def content_digest(root: Path, settings: bytes = b"") -> str:
+    """Return a digest of the names, modes, owners and contents of a folder's files, and of ``settings``."""
+    digest = hashlib.sha256(settings)
+    for name, path, status in walk(root, KERNEL_FOLDERS):
+        content = ""
+        if stat.S_ISLNK(status.st_mode):
+            content = str(Path(path).readlink())
+        elif stat.S_ISREG(status.st_mode):
+            with Path(path).open("rb") as file:
+                content = hashlib.file_digest(file, "sha256").hexdigest()
+        # The current user is root in a lab.
+        uid = 0 if status.st_uid == os.geteuid() else status.st_uid
+        gid = 0 if status.st_gid == os.getegid() else status.st_gid
+        digest.update(ascii((name, status.st_mode, uid, gid, content)).encode())
+    return f"sha256:{digest.hexdigest()}"
+
+
+def delete(root: Path) -> None:
+    """Delete a folder if it exists, including its read-only subfolders. Raises OSError."""
+    if not root.exists():
+        return
+    for entry in walk(root):
+        if stat.S_ISDIR(entry.status.st_mode):
+            Path(entry.path).chmod(stat.S_IRWXU)
+    shutil.rmtree(root)
