@@ -42,6 +42,7 @@ from multicast_harness._internal.plan.topology.vxlans import (
 from multicast_harness._internal.plan.types.model import Action, Plan
 from multicast_harness._internal.plan.types.outages import find_cluster_stops
 from multicast_harness._internal.plan.workloads.connections import plan_connections
+from multicast_harness._internal.plan.workloads.images import plan_images
 from multicast_harness._internal.plan.workloads.programs import plan_programs
 from multicast_harness._internal.plan.workloads.shared_sockets import check_ports
 from multicast_harness._internal.plan.workloads.tool_runs import ended_by_s, finish_tools, plan_tools
@@ -113,6 +114,7 @@ def build(
     union = None if states is None else _merge_states(states, network)
     drafts = Streams(without_late_members(streams_found, names), tools_found)
     programs = tuple(plan_programs(variant, names, network.hosts, mistakes))
+    images = plan_images(variant, mistakes)
     timeline = Timeline(names, network, drafts, moments, mistakes, starting, programs, union)
     actions = timeline.read(variant)
     actions = with_arp_monitors(actions, network, drafts.all, scenario.duration, mistakes)
@@ -156,6 +158,7 @@ def build(
         connections=expectations.connections,
         marks=plan_marks(scenario.traffic),
         programs=programs,
+        images=images,
         actions=actions,
         expectations=expected,
         quirk=scenario.quirk or "",

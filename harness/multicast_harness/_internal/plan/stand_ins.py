@@ -19,6 +19,7 @@ from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import End, ExpectCluster, ExpectFound, ExpectReport, Plan
 from multicast_harness._internal.plan.types.tools import PlanTool
 from multicast_harness._internal.plan.vendor_defaults import unverified_defaults
+from multicast_harness._internal.plan.workloads.images import image_assumptions
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.bonds import BondMode
 from multicast_harness._internal.scenario.sections.tools import CorosyncUse, DiscoveryUse
@@ -59,6 +60,7 @@ def with_assumptions(
         *written,
         *made,
         *_traffic(variant, plan),
+        *image_assumptions(variant, plan),
         *shared_memberships(variant, plan),
         *raised_source_limits(variant, plan, _evaluated_traffic(plan)),
         *loose_reverse_paths(variant, plan, names),

@@ -259,6 +259,8 @@ def gaps_from_removal(tree: Mapping, path: Path) -> ValidationGaps:
         case ("traffic", str(name), *below):
             names = frozenset() if below else frozenset({name})
             doubts = ValidationGaps(names=names, touched=frozenset({"traffic"}))
+        case ("images", *_):
+            doubts = ValidationGaps(lost=frozenset({"image"}))
         case ("programs", *_):
             doubts = ValidationGaps(lost=frozenset({"program"}), touched=frozenset({"programs"}))
         case ("timeline", int(index), *below):

@@ -15,6 +15,7 @@ from pydantic import BaseModel, ConfigDict, Field
 from multicast_harness._internal.scenario.fields import Length, Name, Parameter, Texts
 from multicast_harness._internal.scenario.sections.assumptions import AssumptionEntry
 from multicast_harness._internal.scenario.sections.expectations import Expectation
+from multicast_harness._internal.scenario.sections.images import Image
 from multicast_harness._internal.scenario.sections.linux import LinuxState
 from multicast_harness._internal.scenario.sections.network import Network
 from multicast_harness._internal.scenario.sections.programs import Program
@@ -51,6 +52,7 @@ class Variant(Strict):
     speed: float | None = Field(None, ge=1, le=1000, description="Overrides the scenario's speed.")
     duration: Length | None = Field(None, description="Overrides the scenario's duration.")
     quirk: str | None = Field(None, min_length=3, description="Overrides the scenario's quirk.")
+    images: dict[str, Any] | None = None
     network: dict[str, Any] | None = None
     topology: dict[str, Any] | str | None = None
     traffic: dict[str, Any] | None = None
@@ -98,6 +100,10 @@ class Scenario(Strict):
             "The reason why a real kernel and the model may disagree in this scenario, such as a section "
             "of docs/internals/kernel-quirks.md. Without a quirk, a comparison fails if they disagree."
         ),
+    )
+    images: dict[Name, Image] = Field(
+        default_factory=dict,
+        description="Root file systems for nodes and routers, keyed by name. A lab needs --allow-programs.",
     )
     topology: TopologyUse | str | None = Field(
         None, description="A network that is loaded from a topology file. The network key adds to it."

@@ -81,11 +81,11 @@ def schema_for_scenarios() -> Schema:
     definitions: dict[str, Schema] = schema["$defs"]
     relaxed = _relaxed(definitions)
     variant = definitions["Variant"]["properties"]
-    for name in ("network", "topology", "traffic", "programs", "timeline", "expect"):
+    for name in ("images", "network", "topology", "traffic", "programs", "timeline", "expect"):
         described = _pointing_to_relaxed(copy.deepcopy(schema["properties"][name]))
         described.pop("default", None)
         variant[name] = _or_null(described)
-    for name in ("network", "traffic", "programs"):
+    for name in ("images", "network", "traffic", "programs"):
         variant[name]["description"] = "Merged over the base scenario. A null value deletes a key."
     for name in ("timeline", "expect"):
         variant[name]["description"] = "Appended to the base scenario's list."

@@ -46,8 +46,8 @@ _HINTS = {
         "stp rstp": 'this name for a spanning tree setting is not supported; use "stp" on the switch'
     },
     "network": {
-        "image kind kinds cls build license": "images are not supported; "
-        f'give a switch a "profile", or {_PROGRAMS}',
+        "image kind kinds cls build license": "device kinds and switch images are not supported; "
+        'give a switch a "profile", or give a node an "image" from "images"',
         "binds volumes dirs": f'mounts are not supported; {_PROGRAMS}, with "files" and "private"',
         "exec cmd command entrypoint env environment sysctl sysctls dhcp dns nat user privileged cap": (
             f"host setup is not supported here; {_PROGRAMS}"

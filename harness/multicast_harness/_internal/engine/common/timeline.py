@@ -172,6 +172,7 @@ class Timeline:
                 | ActionKind.POWER_OFF
                 | ActionKind.POWER_ON
                 | ActionKind.CONTROL_PROGRAM
+                | ActionKind.INSTALL
                 | ActionKind.RESTART_COROSYNC
                 | ActionKind.STOP_COROSYNC
                 | ActionKind.START_COROSYNC

@@ -168,6 +168,8 @@ def _lines(plan: Plan) -> Iterator[str]:
 
 
 def _linux_state(host: PlanHost) -> Iterator[str]:
+    if host.image:
+        yield f"    image {host.image}"
     if not host.managed:
         yield "    not configured by the lab"
     for command in host.commands:
@@ -182,7 +184,8 @@ def _programs(plan: Plan) -> Iterator[str]:
     for program in plan.programs:
         from multicast_harness._internal.secrets import redact_command  # noqa: PLC0415  slow to import
 
-        yield f"  {program.name} on {program.host}: {' '.join(redact_command(program.argv))}"
+        command = " ".join(redact_command(program.argv)) or "the command of the image"
+        yield f"  {program.name} on {program.host}: {command}"
 
 
 def _impairments(plan: Plan) -> Iterator[str]:

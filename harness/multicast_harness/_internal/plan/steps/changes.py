@@ -36,6 +36,7 @@ class Change:
     program: ProgramControl | None = None
     commands: tuple[HostCommand, ...] = ()
     files: HostFiles = ()
+    image: str = ""
     switches: tuple[PlanSwitch, ...] = ()
     live_ports: tuple[LivePort, ...] = ()
     storm: Storm | None = None

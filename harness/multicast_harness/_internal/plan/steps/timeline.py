@@ -38,6 +38,7 @@ from multicast_harness._internal.plan.workloads.traffic import Streams
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.connections import MoveAddress
 from multicast_harness._internal.scenario.sections.hosts import Forge
+from multicast_harness._internal.scenario.sections.images import Install
 from multicast_harness._internal.scenario.sections.links import Impair, Silence
 from multicast_harness._internal.scenario.sections.linux import LinuxStep
 from multicast_harness._internal.scenario.sections.programs import ProgramTarget
@@ -162,6 +163,7 @@ class Timeline:
                     program=done.program,
                     commands=done.commands,
                     files=done.files,
+                    image=done.image,
                     switches=done.switches,
                     live_ports=done.live_ports,
                     storm=done.storm,
@@ -265,6 +267,8 @@ class Timeline:
                 change = self._addresses.change(move, here)
             case LinuxStep() as linux:
                 return self._linux(linux, here)
+            case Install() as install:
+                return self._install(install, here)
             case ProgramTarget():
                 return self._program(step, here)
             case SetSwitch() as settings:
@@ -345,12 +349,8 @@ class Timeline:
     def _linux(self, step: LinuxStep, loc: Loc) -> tuple[Change, ...]:
         commands, files = read_linux(step, loc, self._mistakes)
         text = "; ".join((*map(str, commands), *(f"write {path}" for path in step.files)))
-        owners = {host.name: host.owner for host in self._network.hosts}
         changes = []
-        for name in self._names.several.get(step.node, (self._names.canonical(step.node),)):
-            if not self._names.known("node", name, self._names.hosts, (*loc, "node"), self._mistakes):
-                continue
-            owner = owners.get(name, name)
+        for owner in self._owners(step.node, (*loc, "node")):
             self._power.check_running(owner, (*loc, "node"))
             if files:
                 self._clusters.check_files(owner, files, (*loc, "files"))
@@ -364,6 +364,24 @@ class Timeline:
                 )
             )
         return tuple(changes)
+
+    def _install(self, step: Install, loc: Loc) -> tuple[Change, ...]:
+        return tuple(
+            Change(
+                kind=ActionKind.INSTALL,
+                text=f"install {step.image} on {owner}",
+                target=owner,
+                image=step.image,
+            )
+            for owner in self._owners(step.node, (*loc, "node"))
+        )
+
+    def _owners(self, written: str, loc: Loc) -> Iterator[str]:
+        """Yield the nodes or routers that the name of a host, an interface or a counted set selects."""
+        owners = {host.name: host.owner for host in self._network.hosts}
+        for name in self._names.several.get(written, (self._names.canonical(written),)):
+            if self._names.known("node", name, self._names.hosts, loc, self._mistakes):
+                yield owners.get(name, name)
 
     def _membership(self, membership: Membership, loc: Loc, *, joins: bool) -> tuple[Change, ...]:
         """Join or leave the groups of a stream, with a separate change for each group."""

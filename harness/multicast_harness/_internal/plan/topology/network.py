@@ -289,6 +289,7 @@ def _hosts(
             host = replace(
                 with_linux(host, written, device.loc, mistakes),
                 firewall=firewalls[device.loc[:3]],
+                image=written.image or "",
                 strict_reverse_path=written.rp_filter == _STRICT,
                 lacks_default_route=not (written.has_default_route or device.node),
                 most_memberships=written.igmp_max_memberships or 0,
@@ -302,7 +303,11 @@ def _hosts(
     for device, router in devices.routers:
         if device.name in places:
             host = _host(device, router, places[device.name], PeerKind.ROUTER)
-            host = replace(with_linux(host, router, device.loc, mistakes), forwards="nics" in device.loc)
+            host = replace(
+                with_linux(host, router, device.loc, mistakes),
+                forwards="nics" in device.loc,
+                image=router.image or "",
+            )
             hosts += _with_querier(host, router.querier, device, network, mistakes)
     return tuple(hosts)
 

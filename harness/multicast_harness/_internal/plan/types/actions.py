@@ -63,6 +63,7 @@ class ActionKind(Enum):
     POWER_ON = "power on"
     CONTROL_PROGRAM = "control program"
     LINUX = "linux"
+    INSTALL = "install"
     MOVE_ADDRESS = "move address"
     RECONFIGURE = "reconfigure"
 
@@ -154,6 +155,7 @@ class Action:
     - REPORT_AGAIN: the host ``target`` immediately reports all of its memberships.
     - CONTROL_PROGRAM: the host ``target`` starts or signals a user program, as specified by ``program``.
     - LINUX: the host ``target`` runs ``commands``, and its programs see ``files`` from now on.
+    - INSTALL: the programs that start on the host ``target`` from now on use ``image``.
     - MOVE_ADDRESS: the node ``target`` takes over an address, as specified by ``move``.
     - SHUTDOWN/CRASH/BOOT: the programs on the host ``target`` exit, are killed or start again.
     - PAUSE/RESUME: the programs on the host ``target`` are frozen, or continue.
@@ -180,6 +182,7 @@ class Action:
     partitions: tuple[Partition, ...] = optional(())
     commands: tuple[HostCommand, ...] = optional(())
     files: HostFiles = optional(())  # noqa: RUF009  declares a field
+    image: str = optional("")
     switches: tuple[PlanSwitch, ...] = optional(())
     live_ports: tuple[LivePort, ...] = optional(())
     is_unplanned: bool = optional(False)

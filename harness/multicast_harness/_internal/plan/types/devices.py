@@ -244,6 +244,8 @@ class PlanHost:
     commands: tuple[HostCommand, ...] = optional(())
     """The native commands of the node or router, which run before its firewall rules are loaded."""
     files: HostFiles = optional(())  # noqa: RUF009  declares a field
+    image: str = optional("")
+    """The name of the initial image of the node or router, if it has one."""
 
     @property
     def has_linux_state(self) -> bool:

@@ -57,6 +57,7 @@ from multicast_harness._internal.plan.types.expected import (
     Subject,
 )
 from multicast_harness._internal.plan.types.fencing import FencingPolicy
+from multicast_harness._internal.plan.types.images import PlanImage
 from multicast_harness._internal.plan.types.live_ports import LivePort
 from multicast_harness._internal.plan.types.native_tree import NativeTree
 from multicast_harness._internal.plan.types.network_states import ConfigureStep, NetworkState
@@ -162,6 +163,8 @@ class Plan:
     """The name and DSCP of each stream, cluster and bulk flow whose DSCP is not 0."""
     programs: tuple[PlanProgram, ...] = optional(())
     """The user's own programs, with one entry for each program and host."""
+    images: tuple[PlanImage, ...] = optional(())
+    """All images that the scenario defines, including unused images."""
     actions: tuple[Action, ...]
     expectations: tuple[Expectation, ...]
     quirk: str = ""
@@ -340,13 +343,31 @@ class Plan:
         return self._by_address.get(address)
 
     def host_at(self, name: str, at_s: float) -> PlanHost:
-        """Return an interface with the files that its host has at ``at_s``, after the steps of that time."""
+        """Return an interface with its host's files and image at ``at_s``, after the steps of that time."""
         host = self.host(name)
-        files = dict(host.files)
+        files, image = dict(host.files), host.image
         for action in self.actions:
             if action.target == host.owner and action.at_s <= at_s:
                 files.update(action.files)
-        return replace(host, files=tuple(files.items()))
+                image = action.image or image
+        return replace(host, files=tuple(files.items()), image=image)
+
+    def images_of(self, name: str) -> tuple[str, ...]:
+        """Return the names of the images that the owner of an interface has at any time."""
+        host = self.host(name)
+        installed = (action.image for action in self.actions if action.target == host.owner)
+        return tuple(dict.fromkeys(filter(None, (host.image, *installed))))
+
+    @cached_property
+    def used_images(self) -> tuple[PlanImage, ...]:
+        """The images that a host has at any time."""
+        names = {host.image for host in self.hosts} | {action.image for action in self.actions}
+        return tuple(image for image in self.images if image.name in names)
+
+    @property
+    def runs_user_software(self) -> bool:
+        """Whether a lab executes programs or images that the scenario file chooses."""
+        return bool(self.programs or self.used_images)
 
     def interfaces_of(self, name: str) -> tuple[PlanHost, ...]:
         """Return all interfaces of the node or router that owns the named interface.

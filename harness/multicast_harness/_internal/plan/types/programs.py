@@ -27,7 +27,7 @@ class PlanProgram:
 
     ``files`` pairs each path on the host with its source path, which is relative to the scenario file. When a
     plan is stored, secrets are removed from ``argv`` and all values are removed from ``environment``, so the
-    program cannot be run from a stored plan.
+    program cannot be run from a stored plan. An empty ``argv`` selects the command of the host's image.
     """
 
     name: str

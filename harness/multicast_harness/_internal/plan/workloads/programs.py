@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path, PurePosixPath
 
+from multicast_harness._internal.name_matching import format_names
 from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
 from multicast_harness._internal.plan.types.model import PlanHost
 from multicast_harness._internal.plan.types.programs import PlanProgram, substitute, text_of
@@ -35,6 +36,11 @@ def plan_programs(
             key: _spelling(variant.tree, (*loc, "env", key), value) for key, value in written.env.items()
         }
         runners = tuple(host for host in chosen if host in by_name)
+        if not argv and (plain := [host for host in runners if not by_name[host].image]):
+            message = (
+                f'{name} has no command on {format_names(plain)}; add "run", or give the host an "image"'
+            )
+            mistakes.add(loc, message, key=True)
         for host in runners:
             placeholders = Placeholders(
                 host=host, runners=runners, hosts=by_name, names=names, mistakes=mistakes

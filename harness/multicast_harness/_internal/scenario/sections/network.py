@@ -78,6 +78,7 @@ _STARTS = (
     "The power-on time of a device that starts late. Until then, it does not join groups, send or query."
 )
 _IMPAIR = "One impairment, or a list of impairments, that applies to the link from the start."
+_IMAGE = 'The name of an entry under "images", from which the host runs its programs and installed tools.'
 _LINUX = "Native commands and files for the host. Only labs can apply them."
 _EMULATED_HOST_HINTS = {
     "igmp_version": 'set "version" under "host" instead',
@@ -276,6 +277,7 @@ class Nodes(Plugged):
     mld_querier: MldQuerierSetting | None = Field(None, description="Like querier, but for MLD (IPv6).")
     firewall: Firewall | None = Field(None, description="The node's firewall rules.")
     linux: Linux | None = Field(None, description=_LINUX)
+    image: str | None = Field(None, min_length=1, description=_IMAGE)
     starts: Length | None = Field(None, description=_STARTS)
 
     @property
@@ -375,6 +377,7 @@ class Router(Strict):
         "up", description="The initial link state. If down, the link is disconnected until a link_up step."
     )
     linux: Linux | None = Field(None, description=_LINUX)
+    image: str | None = Field(None, min_length=1, description=_IMAGE)
     starts: Length | None = Field(None, description=_STARTS)
     port_mtu: Mtu | None = Field(None, description=_PORT_MTU)
     impair: CableImpairments = Field((), description=_IMPAIR)

@@ -35,7 +35,10 @@ class Program(Strict):
     }
 
     run: tuple[_Word, ...] = Field(
-        min_length=1, description="The program and its arguments. Paths are relative to the scenario file."
+        (),
+        min_length=1,
+        description="The program and its arguments. Paths are relative to the scenario file. On a host with "
+        "an image, paths refer to the image, and the default is the image's command.",
     )
     on: HostSelection = Field(("all",), description="The hosts that run the program. Defaults to all nodes.")
     env: dict[Annotated[str, Field(pattern=r"^[A-Za-z_]\w*$")], _Word] = Field(

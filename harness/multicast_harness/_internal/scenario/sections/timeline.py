@@ -15,6 +15,7 @@ from multicast_harness._internal.scenario.fields import (
 from multicast_harness._internal.scenario.sections.configure import Configure
 from multicast_harness._internal.scenario.sections.connections import MoveAddress
 from multicast_harness._internal.scenario.sections.hosts import Forge
+from multicast_harness._internal.scenario.sections.images import Install
 from multicast_harness._internal.scenario.sections.links import Flap, Impair, Silence
 from multicast_harness._internal.scenario.sections.linux import LinuxStep
 from multicast_harness._internal.scenario.sections.partitions import PartitionValue
@@ -69,6 +70,7 @@ ACTIONS = (
     "reload_corosync",
     "forge",
     "linux",
+    "install",
     "move_address",
     "shutdown",
     "crash",
@@ -170,6 +172,10 @@ class Step(Strict):
     )
     linux: LinuxStep | None = Field(
         None, description="Run native commands on a node or router, or replace its files. Requires a lab."
+    )
+    install: Install | None = Field(
+        None,
+        description="Change the image of a host. Running programs keep the old image until they restart.",
     )
     move_address: MoveAddress | None = Field(
         None, description="Move an address to another node, with or without a gratuitous ARP. Requires a lab."

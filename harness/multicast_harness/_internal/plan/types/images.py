@@ -1,0 +1,19 @@
+"""The plan type for an image from which hosts run their software."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from multicast_harness._internal.image_sources import ImageSource
+from multicast_harness._internal.plan.types.optional import optional
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PlanImage:
+    """An entry of a scenario's ``images``. ``line`` is its line in the scenario file."""
+
+    name: str
+    source: ImageSource
+    line: int
+    digest: str = optional("")
+    """The digest of the contents. It is empty until the image has been prepared for a lab."""

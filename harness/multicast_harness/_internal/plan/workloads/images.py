@@ -1,0 +1,58 @@
+"""Resolve the ``images`` section of a scenario, and find the software that does not use its image."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.name_matching import format_names
+from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc
+from multicast_harness._internal.plan.types.conditional import AssumptionCondition, ConditionalAssumption
+from multicast_harness._internal.plan.types.images import PlanImage
+from multicast_harness._internal.plan.types.implementations import Made
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.scenario.model import Scenario
+
+
+def plan_images(variant: LoadedVariant, mistakes: ErrorCollector) -> tuple[PlanImage, ...]:
+    """Return the defined images, and report each reference to an undefined image."""
+    defined = variant.scenario.images
+    for loc, name in _references(variant.scenario):
+        if name is not None and name not in defined:
+            mistakes.add_unknown((*loc, "image"), "image", name, tuple(defined))
+    return tuple(
+        PlanImage(name=name, source=image.to_source(), line=variant.where(("images", name), key=True).line)
+        for name, image in defined.items()
+    )
+
+
+def _references(scenario: Scenario) -> Iterator[tuple[Loc, str | None]]:
+    for name, node in scenario.network.nodes.items():
+        yield ("network", "nodes", name), node.image
+    for name, router in scenario.network.routers.items():
+        yield ("network", "routers", name), router.image
+    for index, step in enumerate(scenario.timeline):
+        if step.install is not None:
+            yield ("timeline", index, "install"), step.install.image
+
+
+def image_assumptions(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption | ConditionalAssumption]:
+    """Yield an assumption for each image in a prediction, and for each built-in tool that ignores an image."""
+    if not plan.used_images:
+        return
+    for image in plan.used_images:
+        reason = f"the model does not run the software in the image {image.name}"
+        assumption = AssumptionCode.IMAGE.assumption(file=str(plan.file), line=image.line, reason=reason)
+        yield ConditionalAssumption(
+            assumption=assumption, condition=AssumptionCondition.PREDICTED, subjects=()
+        )
+    for tool in plan.tools:
+        hosts = [host for host in tool.parties if plan.images_of(host)]
+        if hosts and tool.made is Made.NATIVE:
+            where = variant.where(("traffic", tool.name), key=True)
+            reason = (
+                f"{tool.name} uses the built-in {tool.program}, not the image of {format_names(hosts)}, "
+                'because it does not have "tool: system"'
+            )
+            yield AssumptionCode.IMAGE.assumption(file=str(where.file), line=where.line, reason=reason)
