@@ -86,9 +86,10 @@ def remove(names: tuple[str, ...], superseded: bool, everything: bool) -> ExitCo
         raise click.UsageError("specify an image, --superseded or --all")
     images = cache.images()
     selected = [_find(name, images) for name in names]
-    for image in images:
-        if everything or (superseded and not image.sources):
-            selected.append(image)
+    if everything:
+        selected += images
+    elif superseded:
+        selected += [image for image in images if not image.sources]
     in_use = []
     try:
         cache.delete_abandoned_workspaces()
@@ -111,7 +112,7 @@ def _sources(argument: str) -> Iterator[ImageSource]:
         return
     for file in find_scenario_files(Path(argument)):
         for plan in build_all(file):
-            for image in plan.images:
+            for image in plan.used_images:
                 yield image.source.resolve(plan.file.parent)
 
 

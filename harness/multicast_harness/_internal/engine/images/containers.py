@@ -1,7 +1,7 @@
 """Unpack container images from archives, OCI layouts and registries.
 
-skopeo copies an image into an OCI layout and verifies its digests. It also reads the user's credentials, which
-the harness never sees. umoci applies the layers, confines their paths to the image, and resolves the user.
+skopeo copies an image into an OCI layout and verifies its digests. It also reads the user's credentials,
+which the harness never sees. umoci applies the layers, confines them to the image, and resolves the user.
 """
 
 from __future__ import annotations
@@ -27,7 +27,6 @@ from multicast_harness._internal.errors import HostError, ImageError
 LAYOUT_FILE = "oci-layout"
 _MIN_UMOCI = (0, 4, 7)
 """In older versions, a layer can write outside the image (CVE-2021-29136)."""
-_SKOPEO = ("skopeo", "--tmpdir=.")
 _REGISTRY_TIMEOUT = "--command-timeout=60s"
 
 
@@ -47,7 +46,7 @@ def pull(reference: str, workspace: Workspace) -> PreparedImage:
     _check_tools(workspace)
     # As in Docker, a digest overrides a tag. skopeo rejects a reference that has both.
     name = "docker://" + re.sub(r":[^:/@]+@", "@", reference)
-    inspect = (*_SKOPEO, _REGISTRY_TIMEOUT, "inspect", "--raw", name)
+    inspect = (*_skopeo(workspace), _REGISTRY_TIMEOUT, "inspect", "--raw", name)
     manifest = workspace.run("contacting the registry", inspect)
     # A manifest for several platforms lists no layers. Its size is checked during the download.
     layers = _parse_object(manifest).get("layers") or ()
@@ -66,13 +65,14 @@ def _unpack_local(transport: str, path: Path, workspace: Workspace) -> PreparedI
 
 def _unpack(name: str, activity: str, workspace: Workspace) -> PreparedImage:
     """Unpack the image that has a name in skopeo's syntax. ``activity`` describes the copying."""
-    raw_config = workspace.run("reading the configuration", (*_SKOPEO, "inspect", "--config", "--raw", name))
+    inspect = (*_skopeo(workspace), "inspect", "--config", "--raw", name)
+    raw_config = workspace.run("reading the configuration", inspect)
     config = _parse_object(raw_config)
     limits.check_platform(f"{config.get('os')}/{config.get('architecture')}")
 
     # umoci 0.4 cannot read zstd layers.
     options = ("--quiet", "--remove-signatures", "--dest-compress-format=gzip", "--dest-compress-level=1")
-    copy = (*_SKOPEO, "copy", *options, name, "oci:layout:image")
+    copy = (*_skopeo(workspace), "copy", *options, name, "oci:layout:image")
     workspace.run(activity, copy, output=workspace.folder / "layout")
     unpack = ["umoci", "unpack", "--image=layout:image"]
     if os.geteuid() != 0:
@@ -111,6 +111,10 @@ def _archive_transport(archive: Path) -> str:
         "the archive has no manifest, so it is truncated or is not a container image; create it with "
         'docker save, or extract a root file system and specify it as a "folder"'
     )
+
+
+def _skopeo(workspace: Workspace) -> tuple[str, str]:
+    return "skopeo", f"--tmpdir={workspace.folder}"
 
 
 def _check_tools(workspace: Workspace) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import errno
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -15,11 +16,14 @@ from pathlib import Path
 
 from multicast_harness._internal.engine.images import limits, trees
 from multicast_harness._internal.errors import HostError, ImageError
-from multicast_harness._internal.secrets import redact
+from multicast_harness._internal.secrets import HIDDEN
+from multicast_harness._internal.terminal import replace_unprintable
 
 TIMEOUT_S = 1800
 _CHECK_INTERVAL_S = 1.0
 _LAST_LINES = 8
+_URL_SECRET = re.compile(r'(?<=://)[^/\s]+(?=@)|(?<=\?)[^\s"]+')
+"""The credentials and the query of a URL. ``secrets.redact`` would also hide everything after "sha256"."""
 
 ProgressCallback = Callable[[str], None]
 """A callback that receives short progress messages."""
@@ -105,5 +109,5 @@ def _tool_error(tool: str, messages: str) -> Exception:
     for line in errors[-_LAST_LINES:]:
         _, is_skopeo, message = line.partition(' level=fatal msg="')
         text = message.removesuffix('"').replace('\\"', '"') if is_skopeo else line
-        quoted.append("".join(filter(str.isprintable, redact(text.strip()))))
+        quoted.append(replace_unprintable(_URL_SECRET.sub(HIDDEN, text.strip())))
     return ImageError("\n  ".join((f"{tool} failed:", *quoted)))
