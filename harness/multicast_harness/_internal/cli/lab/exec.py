@@ -5,7 +5,6 @@ from __future__ import annotations
 import click
 
 from multicast_harness._internal.cli.shared.lab_options import (
-    environment,
     lab_option,
     run_program,
     select_lab,
@@ -37,4 +36,4 @@ def command(lab: str | None, node: str, argv: tuple[str, ...]) -> None:
             f"no command given; specify the program to run, for example: mcast exec {node} -- ip addr"
         )
     entered = client.send_request(select_lab(lab), "enter", device=node)
-    raise SystemExit(run_program(entered, argv, environment()))
+    raise SystemExit(run_program(entered, argv, {}))

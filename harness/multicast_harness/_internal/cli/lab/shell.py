@@ -9,7 +9,6 @@ from pathlib import Path
 import click
 
 from multicast_harness._internal.cli.shared.lab_options import (
-    environment,
     lab_option,
     run_program,
     select_lab,
@@ -23,15 +22,18 @@ from multicast_harness._internal.engine.control import client
 def command(lab: str | None, node: str) -> None:
     """Open a shell on a node, or in a switch's network namespace. All mcast commands work in the shell."""
     entered = client.send_request(select_lab(lab), "enter", device=node)
-    shell = os.environ.get("SHELL") or shutil.which("bash") or "/bin/sh"
+    if "image" in entered.said:  # the user's own shell need not exist in the image
+        shell = "/bin/sh"
+    else:
+        shell = os.environ.get("SHELL") or shutil.which("bash") or "/bin/sh"
     raise SystemExit(run_program(entered, (shell,), _environment(shell, entered.said["device"])))
 
 
 def _environment(shell: str, device: str) -> dict[str, str]:
-    """Return the environment for a shell whose prompt shows the node's name.
+    """Return the additional variables for a shell whose prompt shows the node's name.
 
     The startup files of bash overwrite PS1, so for bash the prompt is set by PROMPT_COMMAND.
     """
     if Path(shell).name != "bash":
-        return environment(PS1=f"{device}$ ")
-    return environment(PROMPT_COMMAND=f"PS1='{device}:\\w\\$ '; unset PROMPT_COMMAND")
+        return {"PS1": f"{device}$ "}
+    return {"PROMPT_COMMAND": f"PS1='{device}:\\w\\$ '; unset PROMPT_COMMAND"}

@@ -51,6 +51,7 @@ Examples:
     is_flag=True,
     help="Stay in the foreground, and stop the lab on Ctrl-C or when the terminal closes.",
 )
+@click.option("--allow-programs", is_flag=True, help="Use the scenario's images, with your permissions.")
 @host_control_option
 @common.quiet_option()
 def command(
@@ -61,6 +62,7 @@ def command(
     backend: str,
     attached: bool,
     allow_host_control: bool = False,
+    allow_programs: bool = False,
 ) -> ExitCode:
     """Build a lab and print usage hints."""
     check_backend(backend)
@@ -88,6 +90,7 @@ def command(
         named=name is not None,
         attached=attached,
         allow_host_control=allow_host_control,
+        allow_programs=allow_programs,
     )
     line = ProgressLine(sys.stderr, 1)
     try:

@@ -125,7 +125,7 @@ def _check_junit_option(_context: click.Context, _option: click.Parameter, file:
 @click.option(
     "--allow-programs",
     is_flag=True,
-    help="Run the programs that the scenario files list, with your permissions.",
+    help="Run the programs and images that the scenario files list, with your permissions.",
 )
 @host_control_option
 @click.option("--no-retry", is_flag=True, help="Do not retry a run that delays on this host have disturbed.")

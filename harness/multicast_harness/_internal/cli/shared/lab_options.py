@@ -38,11 +38,22 @@ def environment(**more: str) -> dict[str, str]:
 
 
 def run_program(entered: client.Response, argv: Sequence[str], variables: Mapping[str, str]) -> int:
-    """Run a program on the device that an ``enter`` request has selected, and return its exit status."""
+    """Run a program on the device that an ``enter`` request has selected, and return its exit status.
+
+    ``variables`` are added to the environment of the device's image, or else to that of this process.
+    """
     from multicast_harness._internal.engine.control import local_exec  # noqa: PLC0415  most commands run no programs
+    from multicast_harness._internal.engine.control.image_process import ImageProcess  # noqa: PLC0415
 
     allowed = entered.said.get("allow_host_control", False)
-    return local_exec.run(entered.namespaces, local_exec.program(argv, variables, allow_host_control=allowed))
+    image = None
+    if "image" in entered.said:
+        image = ImageProcess(**entered.said["image"])
+        variables = {**image.environment, "TERM": os.environ.get("TERM", "dumb"), **variables}
+    else:
+        variables = environment(**variables)
+    program = local_exec.program(argv, variables, allow_host_control=allowed, image=image)
+    return local_exec.run(entered.namespaces, program)
 
 
 def usage_hints(lab: str, nodes: tuple[str, ...]) -> str:

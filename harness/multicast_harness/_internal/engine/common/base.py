@@ -7,7 +7,7 @@ becomes available, and always tears down everything it built.
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
@@ -18,8 +18,10 @@ from multicast_harness._internal.plan.types.model import Plan
 
 if TYPE_CHECKING:
     import socket
+    from collections.abc import Mapping
 
     from multicast_harness._internal.engine.common.programs import Controller, ProgramSettings
+    from multicast_harness._internal.engine.images.prepared import PreparedImage
     from multicast_harness._internal.plan.live_steps import LiveScenario
 
 Emit = Callable[[Record], None]
@@ -64,6 +66,8 @@ class Options:
     """
     programs: ProgramSettings | None = None
     """The settings for user programs, or None if the user has not allowed programs to run."""
+    images: Mapping[str, PreparedImage] = field(default_factory=dict)
+    """The images that have been prepared for the lab, by their names in the scenario."""
     allow_host_control: bool = False
     """Whether programs keep the privileges to set the host's clock, reboot it and load kernel modules."""
     controller: Controller | None = None

@@ -106,8 +106,8 @@ class InstalledProgram:
     reader: Callable[[Any], Reader]
     arguments: Callable[[Plan, Any, ScheduledProgram], tuple[str, ...]] = lambda *_: ()
     """A function that returns the additional command-line arguments that are specific to one host."""
-    extra_programs: Callable[[Any], Mapping[str, str]] = lambda _: {}
-    """A function that returns the additional programs that a tool needs, each with its package."""
+    extra_programs: Callable[[Plan, Any, ProgramRole], Mapping[str, str]] = lambda *_: {}
+    """A function that returns the additional programs that a role needs, each with its package."""
     tcp_port: Callable[[Any], int | None] = lambda _: None
     """A function that returns the port of the tool's server, if the server uses TCP."""
     package: str = ""
@@ -115,6 +115,10 @@ class InstalledProgram:
 
     The field is empty if no such package exists any more.
     """
+    is_script: bool = False
+    """Whether the command line is a script of the harness, which joins the sandbox and starts ``needs``."""
+    libraries: tuple[str, ...] = ()
+    """The libraries that the script loads from this host, even if the node has an image."""
     needs: tuple[str, ...] = ()
     """Other programs from the same package that the installed program calls."""
     version: tuple[str, ...] = ()

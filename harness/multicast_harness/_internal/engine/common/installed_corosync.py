@@ -41,6 +41,7 @@ from multicast_harness._internal.engine.common.host_programs import (
     ScheduledProgram,
     address_of,
 )
+from multicast_harness._internal.engine.node_programs.isolation import CLIENT_LIBRARIES
 from multicast_harness._internal.net.protocols.probes.program import Event
 from multicast_harness._internal.plan.types.fencing import DEVICE_FEED_S, PROXMOX_ROUND_S, FencingKind
 from multicast_harness._internal.plan.types.model import Plan
@@ -61,10 +62,8 @@ _RING_NUMBERS_PER_S = 100
 """An upper bound on the increase of a cluster's ring sequence number per second.
 
 A real node stores its last ring number on disk. If it restarts with a lower number, its peers ignore it for a
-while. A lab node loses its files when it stops, so it boots with a number that is higher than any earlier
-ring number.
+while. A lab node therefore restarts with a number that is higher than any earlier ring number.
 """
-_DEVICE_PROGRAMS = {"corosync-qdevice": "corosync-qdevice", "corosync-qnetd": "corosync-qnetd"}
 _FENCING_PROGRAMS: dict[FencingKind, dict[str, str]] = {
     FencingKind.PROXMOX: {},
     FencingKind.PACEMAKER: {"pacemakerd": "pacemaker"},
@@ -74,7 +73,7 @@ _FENCING_PROGRAMS: dict[FencingKind, dict[str, str]] = {
 
 def _command_lines(plan: Plan, tool: PlanCorosync, interface: str) -> Mapping[ProgramRole, tuple[str, ...]]:
     del plan, tool, interface
-    script = ("unshare", "--mount", sys.executable, "-I", "-S", "-c", _SCRIPT, str(_SOURCE_ROOT))
+    script = (sys.executable, "-I", "-S", "-c", _SCRIPT, str(_SOURCE_ROOT))
     return {ProgramRole.SERVER: (*script, "qnetd"), ProgramRole.CLIENT: (*script, "node")}
 
 
@@ -95,6 +94,7 @@ def _arguments(plan: Plan, tool: PlanCorosync, hosted: ScheduledProgram) -> tupl
     quorums = [tool.on(name).quorum for name in tool.hosts]
     files = node_files(plan, tool, hosted.host, hosted.start_s)
     has_new_files = any(action.files for action in plan.actions)
+    has_image = bool(plan.host_at(hosted.host, hosted.start_s).image)
     settings = {
         "files": files,
         "host": hosted.host,
@@ -109,8 +109,8 @@ def _arguments(plan: Plan, tool: PlanCorosync, hosted: ScheduledProgram) -> tupl
         "has_device": has_quorum_device(files[CONFIG_FILE]),
         "polls_votes": has_new_files
         or any(quorum.device is not None or quorum.last_man_standing for quorum in quorums),
-        "may_fail": host.owner in plan.linux_hosts,
-        "takes_commands": plan.has_reloads,
+        "may_fail": host.owner in plan.linux_hosts or has_image,
+        "takes_commands": plan.may_reload,
         **_fencing_settings(plan, tool, hosted),
     }
     return (json.dumps(settings),)
@@ -162,10 +162,15 @@ def _server_port(tool: PlanCorosync) -> int | None:
     return None if tool.quorum.device is None else tool.quorum.device.port
 
 
-def _extra_programs(tool: PlanCorosync) -> dict[str, str]:
-    device = {} if tool.quorum.device is None else _DEVICE_PROGRAMS
-    policy = tool.installed_fencing
-    return device if policy is None else device | _FENCING_PROGRAMS[policy.kind]
+def _extra_programs(plan: Plan, tool: PlanCorosync, role: ProgramRole) -> dict[str, str]:
+    if role is ProgramRole.SERVER:
+        return {"corosync-qnetd": "corosync-qnetd"}
+    programs = {"corosync-cfgtool": "corosync"} if plan.has_reloads else {}
+    if tool.quorum.device is not None:
+        programs["corosync-qdevice"] = "corosync-qdevice"
+    if tool.installed_fencing is not None:
+        programs |= _FENCING_PROGRAMS[tool.installed_fencing.kind]
+    return programs
 
 
 def _lacks(tool: PlanCorosync, version: str) -> str:
@@ -261,6 +266,8 @@ INSTALLED_COROSYNC = InstalledProgram(
     arguments=_arguments,
     reader=CorosyncLines,
     package="corosync",
+    is_script=True,
+    libraries=CLIENT_LIBRARIES,
     needs=("corosync",),
     extra_programs=_extra_programs,
     tcp_port=_server_port,

@@ -42,6 +42,12 @@ def raised_priority(programs: Iterable[int] = ()) -> Iterator[None]:
             _restore_priority(process, nice)
 
 
+def raise_own_priority() -> None:
+    """Give this single-threaded process the priority of a running lab. Raises OSError if that is denied."""
+    os.setpriority(os.PRIO_PROCESS, 0, _MIN_NICE)
+    os.sched_setscheduler(0, os.SCHED_RR, os.sched_param(os.sched_getparam(0).sched_priority or _PRIORITY))
+
+
 def run_below_lab(process: int) -> None:
     """Give a new child process the lowest real-time priority, so that it cannot delay the lab's timers.
 

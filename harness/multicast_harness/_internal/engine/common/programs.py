@@ -41,6 +41,8 @@ class ProgramSettings:
     environment: Mapping[str, str]
     shared: tuple[Path, ...]
     """The host paths that stay visible even if they are inside a directory that is private to each node."""
+    requested: tuple[Path, ...] = ()
+    """The shared paths without the host's Python and PATH. A node with an image sees only these paths."""
     start_date: date
     """The date on which a lab in virtual time starts, at midnight UTC."""
     stall_limit_s: float = _STALL_LIMIT_S
@@ -94,7 +96,8 @@ def default_settings(
     environment = fixed_variables(inherited_variables()) if is_fixed else inherited_variables()
     searched = (entry for name in ("PATH", "PYTHONPATH") for entry in os.environ.get(name, "").split(":"))
     installed = (Path(entry) for entry in (sys.prefix, sys.base_prefix, *searched, *sys.path))
-    paths = (directory, *shared, *filter(Path.is_absolute, installed))
+    requested = tuple(dict.fromkeys(path.resolve() for path in (directory, *shared)))
+    paths = (*requested, *filter(Path.is_absolute, installed))
     tomorrow = datetime.now(tz=UTC).date() + timedelta(days=1)
     try:
         start_date = date.fromisoformat(os.environ.get(DATE_VARIABLE) or planned_date or tomorrow.isoformat())
@@ -108,6 +111,7 @@ def default_settings(
         directory=directory.resolve(),
         environment=environment | {"TERM": "dumb"},
         shared=tuple(dict.fromkeys(path.resolve() for path in paths)),
+        requested=requested,
         start_date=start_date,
         stall_limit_s=stall_limit_s,
     )
@@ -120,6 +124,7 @@ class StartProgram:
     program: str
     host: str
     argv: tuple[str, ...]
+    """The command. If it is empty, the command of the node's image is used."""
     environment: Mapping[str, str] = field(default_factory=dict)
     private: tuple[str, ...] = ()
     """Additional directories that are empty and private to the node."""

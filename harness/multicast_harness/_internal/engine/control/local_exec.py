@@ -17,6 +17,7 @@ from functools import partial
 from typing import NoReturn
 
 from multicast_harness._internal.engine.control.host_protection import drop_host_capabilities
+from multicast_harness._internal.engine.control.image_process import ImageProcess
 from multicast_harness._internal.engine.control.messages import KERNEL
 from multicast_harness._internal.engine.control.signals import HANDED_ON as HANDED_ON  # noqa: PLC0414  re-exported
 from multicast_harness._internal.engine.control.signals import available_signals
@@ -78,15 +79,25 @@ def run(
 
 
 def program(
-    argv: Sequence[str], environment: Mapping[str, str], *, allow_host_control: bool = False
+    argv: Sequence[str],
+    environment: Mapping[str, str],
+    *,
+    allow_host_control: bool = False,
+    image: ImageProcess | None = None,
 ) -> Callable[[], int]:
     """Return a function that executes a program, searching PATH as a shell does."""
-    return partial(_execute, tuple(argv), dict(environment), allow_host_control)
+    return partial(_execute, tuple(argv), dict(environment), allow_host_control, image)
 
 
-def _execute(argv: tuple[str, ...], environment: dict[str, str], allow_host_control: bool) -> int:
+def _execute(
+    argv: tuple[str, ...], environment: dict[str, str], allow_host_control: bool, image: ImageProcess | None
+) -> int:
     if not allow_host_control:  # the program does not descend from the lab's process
         drop_host_capabilities()
+    if image is not None:
+        os.chdir(image.directory)
+        image.become_user()
+        kernel.set_parent_death_signal(signal.SIGKILL)  # a change of the user clears the request
     for number in (signal.SIGPIPE, signal.SIGXFSZ):  # Python ignores these, but programs expect the default
         signal.signal(number, signal.SIG_DFL)
     try:

@@ -28,6 +28,8 @@ from multicast_harness._internal.engine.netns.linux.namespaces import inside
 from multicast_harness._internal.engine.netns.network.address_moves import move_address
 from multicast_harness._internal.engine.netns.network.devices import Devices
 from multicast_harness._internal.engine.netns.persistent.live_traffic import Deliveries
+from multicast_harness._internal.engine.netns.persistent.node_power import NodePower
+from multicast_harness._internal.engine.netns.persistent.sandboxes import Sandboxes
 from multicast_harness._internal.engine.netns.recording.clock import Clock, to_microseconds
 from multicast_harness._internal.engine.netns.state_files import record_host_states
 from multicast_harness._internal.engine.netns.workloads.bulk import BulkFlow
@@ -104,14 +106,22 @@ class Lab:
         devices.on_reset = self._reopen_sockets
         devices.runs_programs |= bool(plan.programs or options.controller or options.keep)
         self._joining = InitialJoins(plan, devices, self._traffic, self._loop, self._clock, emit)
-        self._tools = Probes(plan, self._loop, self._clock, emit, devices)
+        self._sandboxes = Sandboxes.for_plan(plan, options.programs, options.images)
+        self._power = NodePower(self._sandboxes, self._loop, plan.speed)
+        self._follow_in_sandboxes: Callable[[Action], None] = self._power.follow
+        """Applies an action to the sandboxes. The supervisor of the user's programs takes this task over."""
+        self._tools = Probes(plan, self._loop, self._clock, emit, devices, self._mount_namespace)
         self._ears = QuerySniffers(plan, self._loop, self._clock, emit, devices.enter_host)
         self._marks = ClusterMarks(plan, devices.enter_host)
         self._bulk: list[BulkFlow] = []
         self._timeline = Timeline(plan, devices, self._traffic, emit, partial(move_address, plan, devices))
         self._programs: ScheduledPrograms | None = None
         self._fencing: FencingDevices | None = None
-        self._followers: list[Callable[[Action], None]] = [self._traffic.follow, self._tools.follow]
+        self._followers: list[Callable[[Action], None]] = [
+            self._traffic.follow,
+            self._tools.follow,
+            self._update_sandboxes,
+        ]
         """The functions that apply each executed action to the streams, programs and fencing devices."""
 
     def __enter__(self) -> Self:
@@ -145,6 +155,7 @@ class Lab:
         self._marks.install()
         self._stack.callback(self._traffic.close)
         self._traffic.open(sends=self._options.controller is None)
+        self._stack.callback(self._sandboxes.close)
         self._stack.callback(self._tools.close)
         self._tools.open()
         if self._plan.programs:
@@ -241,6 +252,7 @@ class Lab:
         self.rest()
         lockstep = Lockstep(
             self._plan,
+            self._power,
             self._options.programs,
             self._devices.namespaces(),
             self._executor_for,
@@ -249,7 +261,7 @@ class Lab:
             self._emit,
         )
         self._stack.callback(lockstep.close)
-        self._followers.append(lockstep.follow)
+        self._follow_in_sandboxes = lockstep.follow
         lockstep.serve(controller)
 
     def hold(self) -> None:
@@ -260,10 +272,11 @@ class Lab:
 
             parts = self._devices, self._traffic, self._deliveries, self._loop, self._clock
             allowed = self._options.allow_host_control
-            held = LabDaemon(keep, self._plan, *parts, self._emit, allow_host_control=allowed)
+            held = LabDaemon(
+                keep, self._plan, *parts, self._emit, power=self._power, allow_host_control=allowed
+            )
             self._stack.callback(held.close)
-            if self._programs is not None:
-                held.on_action = self._programs.follow
+            held.on_action = self._update_sandboxes
             held.open()
         self._phase("hold", self._devices.nsenter_commands())
         self._loop.run_until(float("inf"))
@@ -293,6 +306,13 @@ class Lab:
         self._timeline.carry_out(action, late_s)
         for follow in self._followers:
             follow(action)
+
+    def _update_sandboxes(self, action: Action) -> None:
+        self._follow_in_sandboxes(action)
+
+    def _mount_namespace(self, host: str) -> int:
+        owner = self._plan.host(host).owner
+        return self._sandboxes.mount_namespace(owner, self._devices.namespaces()[owner])
 
     def _start_bulk(self) -> None:
         for planned in self._plan.bulk:
@@ -341,6 +361,7 @@ class Lab:
             raise LabError("this lab has not been allowed to run the programs of the scenario")
         self._programs = ScheduledPrograms(
             self._plan,
+            self._power,
             self._options.programs,
             self._devices.namespaces(),
             self._loop,
@@ -348,7 +369,7 @@ class Lab:
             self._emit,
         )
         self._stack.callback(self._programs.close)
-        self._followers.append(self._programs.follow)
+        self._follow_in_sandboxes = self._programs.follow
 
     def _propagate_frames(self) -> None:
         """Forward the frames that are in transit until the network is quiet.

@@ -1,9 +1,9 @@
 """A script that runs the installed corosync, a test application and fencing software on one lab host.
 
-Call ``main`` with ``node SETTINGS`` in the host's network namespace and a new mount namespace. SETTINGS is a
-JSON object with the fields of ``Settings``. With ``qnetd PORT`` as its arguments, the script runs
-corosync-qnetd instead. The daemons write only to private temporary file systems, so the real host is not
-modified, and they are killed if the script is killed.
+Call ``main`` with ``node SETTINGS`` in the host's network namespace. SETTINGS is a JSON object with the
+fields of ``Settings``. With ``qnetd PORT`` as its arguments, the script runs corosync-qnetd instead. The
+script joins the host's sandbox, so the daemons come from the host's image if it has one, and write only to
+private folders. They are killed if the script is killed.
 
 The daemons' logs go to standard output. The script adds the quorum state that votequorum reports, and the
 messages that the application receives, in omping's output format.
@@ -12,7 +12,6 @@ messages that the application receives, in omping's output format.
 from __future__ import annotations
 
 import ctypes
-import fcntl
 import json
 import math
 import os
@@ -25,13 +24,14 @@ import subprocess
 import sys
 import time
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from ctypes import byref, c_size_t, c_uint32, c_uint64, c_void_p
+from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from multicast_harness._internal.engine.node_programs import isolation
+from multicast_harness._internal.engine.node_programs import fence_agent, isolation
 from multicast_harness._internal.engine.node_programs.corosync_reload import Commands
 from multicast_harness._internal.engine.node_programs.fencing_software import (
     ClusterState,
@@ -58,7 +58,8 @@ _SETTLED_S = 4.0
 """How long an incomplete ring must remain unchanged before corosync-qdevice is started."""
 _SHUTDOWN_S = 0.5
 """How long corosync may keep running after its own shutdown has made corosync-qdevice exit."""
-_PRIVATE = ("/run", "/dev/shm", "/var/lib/corosync", "/etc/corosync")  # noqa: S108  replaced by private mounts
+_CONFIG_FOLDER = Path("/etc/corosync")
+_PR_CAPBSET_DROP, _CAP_SYS_RESOURCE = 24, 24
 _NICE = -20
 _PR_SET_TIMERSLACK, _TIMER_SLACK_NS = 29, 2_000_000
 _KEEP_HEAP = {"MALLOC_TRIM_THRESHOLD_": str(64 << 20), "MALLOC_MMAP_THRESHOLD_": str(8 << 20)}
@@ -68,7 +69,6 @@ Corosync would otherwise grow and shrink its heap for each message, and page fau
 """
 _NUMBER_BYTES = 4
 _MAX_HOST_NAME_LENGTH = 64
-_SIOCSIFFLAGS, _IFF_UP = 0x8914, 1
 _CLONE_NEWUTS = 0x04000000
 _START_TIME_FIELD = 19
 """The index of ``starttime`` among the fields that follow the command name in /proc/PID/stat."""
@@ -79,7 +79,7 @@ class Settings(NamedTuple):
 
     ``peers`` maps the node ID of every other node to its address. ``ring_number`` is the ring sequence number
     that corosync finds in its state directory. ``files`` maps paths to contents. ``may_fail`` is true if the
-    scenario's own files or commands can prevent corosync from starting. ``host`` is the name in the scenario.
+    scenario's files, commands or image can keep corosync from starting. ``host`` is the name in the scenario.
     ``pacemaker`` and ``proxmox`` contain the settings of the fencing software, if the node runs it.
     ``takes_commands`` is true if the lab sends new files and reload requests to standard input.
     ``stop_after_s`` is the time from this node's start until all nodes stop.
@@ -376,7 +376,7 @@ class _Node:
         self._device_exited_s: float | None = None
         """The time at which corosync-qdevice was found to have exited, or infinity once that is reported."""
 
-    def run(self) -> int:
+    def run(self, fencing: FencingSoftware | None) -> int:
         """Run until interrupted, and return 0.
 
         If corosync exits by itself, return its status, or 1 if that status is 0. If a signal kills corosync,
@@ -387,7 +387,6 @@ class _Node:
         signal.set_wakeup_fd(wakeup)
         signal.signal(signal.SIGINT, self._interrupt)
         signal.signal(signal.SIGCHLD, lambda *_: None)
-        fencing = _create_fencing(settings)
         with _timer_slack():
             corosync = self._start("corosync")
         application, monitor = Application(settings), _QuorumMonitor(settings)
@@ -448,14 +447,19 @@ class _Node:
         self._is_interrupted = True
 
     def _start(self, program: str) -> subprocess.Popen[bytes]:
-        # Drop CAP_SYS_RESOURCE, so that corosync cannot raise RLIMIT_MEMLOCK and lock all of its memory.
-        limits = ("setpriv", "--pdeathsig", "KILL", "--bounding-set", "-sys_resource")
-        self._daemons.append(subprocess.Popen((*limits, program, "-f"), stderr=subprocess.STDOUT))  # noqa: S603
-        return self._daemons[-1]
+        daemon = subprocess.Popen((program, "-f"), stderr=subprocess.STDOUT, preexec_fn=_limit_daemon)  # noqa: S603, PLW1509  one thread
+        self._daemons.append(daemon)
+        return daemon
 
     def _stop(self) -> None:
         for daemon in reversed(self._daemons):
             _terminate(daemon)
+
+
+def _limit_daemon() -> None:
+    isolation.end_with_parent()
+    # Without CAP_SYS_RESOURCE, corosync cannot raise RLIMIT_MEMLOCK and lock all of its memory.
+    isolation.call_libc("prctl", _PR_CAPBSET_DROP, ctypes.c_ulong(_CAP_SYS_RESOURCE))
 
 
 def _terminate(daemon: subprocess.Popen[bytes]) -> None:
@@ -469,20 +473,25 @@ def _terminate(daemon: subprocess.Popen[bytes]) -> None:
 def main(arguments: list[str]) -> int:
     """Run a node or the quorum server, and return the exit status."""
     role, argument = arguments
-    os.environ["PATH"] = "/usr/sbin:/usr/bin:/sbin:/bin"
+    os.environ["PATH"] = isolation.TOOL_PATH
     os.environ.update(_KEEP_HEAP)
     with suppress(PermissionError):  # qnetd starts before the lab raises its priority
         os.setpriority(os.PRIO_PROCESS, 0, _NICE)
     resource.setrlimit(resource.RLIMIT_MEMLOCK, (0, 0))
-    _bring_up_loopback()
+    sandbox = int(os.environ.pop(isolation.SANDBOX_VARIABLE))
     if role == "qnetd":
-        isolation.make_private("/run")
-        Path("/run/corosync-qnetd").mkdir()
+        isolation.join_sandbox(sandbox)
+        Path("/run/corosync-qnetd").mkdir(exist_ok=True)
         os.dup2(sys.stdout.fileno(), sys.stderr.fileno())
         os.execvp("corosync-qnetd", ("corosync-qnetd", "-f", "-s", "off", "-p", argument))  # noqa: S606, S607
     settings = Settings(**json.loads(argument))
+    # Modules and libraries must be loaded while the real host's files are visible.
+    create_fencing = _load_fencing(settings)
+    for library in isolation.CLIENT_LIBRARIES:
+        ctypes.CDLL(library)
+    isolation.join_sandbox(sandbox)
     _prepare_node(settings)
-    return _Node(settings).run()
+    return _Node(settings).run(create_fencing())
 
 
 def _prepare_node(settings: Settings) -> None:
@@ -490,9 +499,9 @@ def _prepare_node(settings: Settings) -> None:
     if settings.pacemaker is not None:
         isolation.enter_process_namespace()
         isolation.make_devices_private()
-        isolation.add_fence_agent()
-    isolation.make_private(*_PRIVATE)
-    Path("/run/corosync-qdevice").mkdir()
+        if not (isolation.AGENT_FOLDER / fence_agent.NAME).exists():
+            isolation.add_fence_agent()
+    Path("/run/corosync-qdevice").mkdir(exist_ok=True)
     _set_host_name(settings.name)
     for path, text in settings.files.items():
         _write_private_file(Path(path), text)
@@ -500,16 +509,17 @@ def _prepare_node(settings: Settings) -> None:
     state.write_bytes(struct.pack("=Q", settings.ring_number))
 
 
-def _create_fencing(settings: Settings) -> FencingSoftware | None:
+def _load_fencing(settings: Settings) -> Callable[[], FencingSoftware | None]:
+    """Import the node's fencing software, and return the function that creates it."""
     if settings.pacemaker is not None:
         from multicast_harness._internal.engine.node_programs import pacemaker  # noqa: PLC0415  rarely needed
 
-        return pacemaker.Pacemaker(pacemaker.PacemakerSettings(**settings.pacemaker))
+        return partial(pacemaker.Pacemaker, pacemaker.PacemakerSettings(**settings.pacemaker))
     if settings.proxmox is not None:
         from multicast_harness._internal.engine.node_programs import proxmox_watchdog  # noqa: PLC0415  rarely needed
 
-        return proxmox_watchdog.ProxmoxWatchdog(proxmox_watchdog.ProxmoxSettings(**settings.proxmox))
-    return None
+        return partial(proxmox_watchdog.ProxmoxWatchdog, proxmox_watchdog.ProxmoxSettings(**settings.proxmox))
+    return lambda: None
 
 
 @contextmanager
@@ -534,7 +544,7 @@ def _start_time_ns() -> int:
 
     In virtual time, a lab often starts its nodes just before and just after an odd tick.
     """
-    fields = Path("/proc/self/stat").read_text(encoding="ascii").rpartition(")")[2].split()
+    fields = Path("/proc/self/stat").read_bytes().rpartition(b")")[2].split()
     tick_ns = 1_000_000_000 // os.sysconf("SC_CLK_TCK")
     suspended_ticks = round((time.clock_gettime_ns(time.CLOCK_BOOTTIME) - time.monotonic_ns()) / tick_ns)
     start_ticks = int(fields[_START_TIME_FIELD]) - suspended_ticks
@@ -542,7 +552,7 @@ def _start_time_ns() -> int:
 
 
 def _write_private_file(path: Path, text: str) -> None:
-    """Create a file in a private folder, or mount a private copy over one of the host's files."""
+    """Create a file in corosync's folder, or replace a file for name resolution for the daemons only."""
     private = _private_path(path)
     private.write_text(text, encoding="utf-8")
     if private != path and path.exists():
@@ -556,19 +566,10 @@ def _replace_files(files: dict[str, str]) -> None:
 
 
 def _private_path(path: Path) -> Path:
-    return path if str(path.parent) in _PRIVATE else Path("/run", path.name)
+    return path if path.parent == _CONFIG_FOLDER else Path("/run/mcast", path.name)
 
 
 def _set_host_name(name: str) -> None:
     """Set the host name in a new UTS namespace, so that corosync finds its node without DNS lookups."""
     isolation.call_libc("unshare", _CLONE_NEWUTS)
     socket.sethostname(name[:_MAX_HOST_NAME_LENGTH])
-
-
-def _bring_up_loopback() -> None:
-    """Bring up the loopback interface (netdevice(7)).
-
-    A corosync node that is alone in its ring needs the interface to send the token to its own address.
-    """
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sock:
-        fcntl.ioctl(sock, _SIOCSIFFLAGS, struct.pack("16sH14x", b"lo", _IFF_UP))

@@ -13,6 +13,7 @@ import sys
 from collections.abc import Callable
 
 from multicast_harness._internal.engine.node_programs.fencing_software import print_line
+from multicast_harness._internal.engine.node_programs.isolation import end_with_parent
 
 RELOAD_NOT_SENT = "corosync-cfgtool: "
 """The start of the line that a node prints if its reload request did not reach corosync."""
@@ -64,7 +65,11 @@ class Commands:
             print_line(f"{RELOAD_NOT_SENT}corosync stopped before it answered the reload request")
 
     def _request_reload(self) -> None:
-        command = ("setpriv", "--pdeathsig", "KILL", "corosync-cfgtool", "-R")
-        self._requests.append(
-            subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)  # noqa: S603
+        request = subprocess.Popen(
+            ("corosync-cfgtool", "-R"),  # noqa: S607  from the node's image, if it has one
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.PIPE,
+            encoding="utf-8",
+            preexec_fn=end_with_parent,  # noqa: PLW1509  the script has one thread
         )
+        self._requests.append(request)

@@ -1,4 +1,4 @@
-"""Give a node's daemons private files, devices and processes, inside a new mount namespace."""
+"""Move a node's daemons into its sandbox, and give Pacemaker private devices and processes."""
 
 from __future__ import annotations
 
@@ -14,9 +14,15 @@ from multicast_harness._internal.engine.node_programs import fence_agent
 AGENT_FOLDER = Path("/usr/sbin")
 """The only folder in which Pacemaker looks for fence agents."""
 WATCHDOG = Path("/dev/watchdog")
+SANDBOX_VARIABLE = "MCAST_SANDBOX"
+"""The environment variable that gives a script the descriptor for ``join_sandbox``."""
+TOOL_PATH = "/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/sbin:/usr/local/bin"
+CLIENT_LIBRARIES = ("libcpg.so.4", "libvotequorum.so.8", "libcmap.so.4")
+"""The libraries of the test application. They come from the host, because they must match its C library."""
 _HARMLESS_DEVICES = ("null", "zero", "random", "urandom")
-_MS_BIND = 4096
+_MS_BIND_RECURSIVELY = 0x5000
 _MNT_DETACH = 2
+_CLONE_NEWNS = 0x00020000
 _CLONE_NEWPID = 0x20000000
 _PR_SET_PDEATHSIG = 1
 _KILLED_BY_SIGNAL = 128
@@ -33,6 +39,25 @@ def is_virtual_time() -> bool:
     return b"time-travel=inf-cpu" in Path("/proc/cmdline").read_bytes()
 
 
+def join_sandbox(namespace: int) -> None:
+    """Continue with the files of a sandbox, and close the descriptor of its mount namespace.
+
+    The process remains a child of the lab, which starts and stops it on its own schedule. It therefore uses
+    a copy of the mount table, in which /proc shows the lab's PID namespace.
+    """
+    call_libc("setns", namespace, _CLONE_NEWNS)
+    os.close(namespace)
+    call_libc("unshare", _CLONE_NEWNS)
+    if not Path("/proc/self").exists():
+        call_libc("umount2", b"/proc", _MNT_DETACH)
+    end_with_parent()
+
+
+def end_with_parent() -> None:
+    """Make the kernel kill this process when its parent exits."""
+    call_libc("prctl", _PR_SET_PDEATHSIG, ctypes.c_ulong(signal.SIGKILL))
+
+
 def make_private(*folders: str) -> None:
     """Cover each folder with an empty file system."""
     for folder in folders:
@@ -40,8 +65,8 @@ def make_private(*folders: str) -> None:
 
 
 def bind(source: Path, target: Path) -> None:
-    """Make a file appear in place of another file."""
-    call_libc("mount", bytes(source), bytes(target), None, ctypes.c_ulong(_MS_BIND), None)
+    """Make a file or folder appear in place of another."""
+    call_libc("mount", bytes(source), bytes(target), None, ctypes.c_ulong(_MS_BIND_RECURSIVELY), None)
 
 
 def make_devices_private() -> None:
@@ -55,8 +80,9 @@ def make_devices_private() -> None:
     for name in names:
         Path("/dev", name).touch()
         bind(Path(f"/proc/self/fd/{old}", name), Path("/dev", name))
-    os.close(old)
     Path("/dev/shm").mkdir()  # noqa: S108  a mount point in the private folder
+    bind(Path(f"/proc/self/fd/{old}/shm"), Path("/dev/shm"))  # noqa: S108  shared with the node's programs
+    os.close(old)
     Path("/dev/fd").symlink_to("/proc/self/fd")
 
 
@@ -89,7 +115,7 @@ def _continue_in_child() -> None:
     """Return in a new child. The parent forwards SIGINT, and exits with the child's status."""
     child = os.fork()
     if not child:
-        call_libc("prctl", _PR_SET_PDEATHSIG, ctypes.c_ulong(signal.SIGKILL))
+        end_with_parent()
         return
     signal.signal(signal.SIGINT, lambda *_: os.kill(child, signal.SIGINT))
     process, status = os.wait()

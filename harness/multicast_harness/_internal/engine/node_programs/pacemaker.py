@@ -134,6 +134,8 @@ class Pacemaker:
 
 
 def _create_state(cib: str) -> None:
+    _SBD_PROCESS_FILE.unlink(missing_ok=True)  # it refers to an earlier PID namespace
+    _STATE.mkdir(exist_ok=True)  # /var/lib is empty in a lab with user programs
     isolation.make_private(str(_STATE))
     for name in _STATE_FOLDERS:
         (_STATE / name).mkdir(mode=0o750)

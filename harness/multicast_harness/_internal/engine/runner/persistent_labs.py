@@ -14,11 +14,13 @@ from multicast_harness._internal.engine.common.base import Backend, Options, Per
 from multicast_harness._internal.engine.control import addresses
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.events import Finished, LabLeftRunning, Listener, PhaseEntered
+from multicast_harness._internal.engine.runner.images import prepare_images, report_preparation
 from multicast_harness._internal.engine.runner.keep_running import name_of as name_of  # noqa: PLC0414  re-exported
 from multicast_harness._internal.engine.runner.keep_running import of_run as of_run  # noqa: PLC0414  re-exported
 from multicast_harness._internal.engine.runner.limit_locations import check_supported
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.pool import GRACE_PER_HOST_S, GRACE_S
+from multicast_harness._internal.engine.runner.program_checks import check_allowed
 from multicast_harness._internal.engine.runner.recorder import HOLD_PHASE
 from multicast_harness._internal.engine.runner.workers import Lab, Worker, check_host, outlive_parent
 from multicast_harness._internal.errors import HarnessError, LabError
@@ -47,6 +49,7 @@ class LabRequest:
     """
     attached: bool = False
     allow_host_control: bool = False
+    allow_programs: bool = False
 
 
 class RunningLab:
@@ -82,9 +85,12 @@ def start_lab(request: LabRequest, listen: Listener) -> RunningLab:
     check_supported(plan, backend)
     if backend.name.startswith(backends.VIRTUAL):  # the kernel of a persistent lab follows the host's clock
         check_supported(replace(plan, speed=1.0), backends.create(backends.DEFAULT))
+    check_allowed(plan, plan.images, allowed=request.allow_programs)
     check_host()
     backend.check_host()
     backend.check_tools(plan)
+    # A later step can install any of the images.
+    prepare_images(plan, plan.images, report_preparation(listen, request.name))
     name, address = addresses.claim(request.name, exactly=request.named)
     keep = PersistentLabSettings(name=name, address=address, scenario=request.scenario)
     backends.preload(request.backend)
@@ -119,7 +125,8 @@ def _lab(request: LabRequest, backend: Backend, keep: PersistentLabSettings) -> 
             tell(LabLeftRunning(key=keep.name, doors=record.detail, outcome=outcome, lab=keep.name))
 
         try:
-            backend.run(plan, options, emit)
+            recorded, images = prepare_images(plan, plan.images)  # this process must lock the cached images
+            backend.run(recorded, replace(options, images=images), emit)
         except KeyboardInterrupt:
             outcome = replace(outcome, interrupted=True)
         except HarnessError as error:

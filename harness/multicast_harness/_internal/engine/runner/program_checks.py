@@ -4,23 +4,24 @@ from __future__ import annotations
 
 import os
 import shutil
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from multicast_harness._internal.errors import Problem, ScenarioError
+from multicast_harness._internal.plan.types.images import PlanImage
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.types.programs import PlanProgram
 
 ALLOW_OPTION = "--allow-programs"
 
 
-def check_allowed(plan: Plan, *, allowed: bool) -> None:
-    """Raise ScenarioError if a plan has programs and the user has not allowed them to run."""
-    if plan.programs and not allowed:
+def check_allowed(plan: Plan, images: Sequence[PlanImage], *, allowed: bool) -> None:
+    """Raise ScenarioError if a lab would run programs or ``images``, and the user has not allowed that."""
+    if (software := plan.programs or images) and not allowed:
         message = (
-            "this scenario runs programs with your permissions; if you trust the file, use mcast run "
+            "this scenario runs programs with your permissions; if you trust the file, use "
             f"{ALLOW_OPTION}, pytest --harness-allow-programs or allow_programs=True"
         )
-        raise ScenarioError((_problem(plan, plan.programs[0], message),))
+        raise ScenarioError((_problem(plan, software[0], message),))
 
 
 def check_program_files(plan: Plan) -> None:
@@ -33,6 +34,14 @@ def check_program_files(plan: Plan) -> None:
 
 
 def _missing(plan: Plan, program: PlanProgram) -> Iterator[str]:
+    if not plan.images_of(program.host):  # an image is checked once it has been prepared
+        yield from _missing_command(plan, program)
+    for _, source in program.files:
+        if not (plan.file.parent / source).is_file():
+            yield f"the file {source} does not exist; paths are relative to the scenario file"
+
+
+def _missing_command(plan: Plan, program: PlanProgram) -> Iterator[str]:
     directory, command = plan.file.parent, program.argv[0]
     if "/" not in command:
         if shutil.which(command, path=dict(program.environment).get("PATH")) is None:
@@ -42,10 +51,7 @@ def _missing(plan: Plan, program: PlanProgram) -> Iterator[str]:
         yield f"the program {command} does not exist; paths are relative to the scenario file"
     elif not os.access(directory / command, os.X_OK):
         yield f"the program {command} is not executable; run chmod +x {directory / command}"
-    for _, source in program.files:
-        if not (directory / source).is_file():
-            yield f"the file {source} does not exist; paths are relative to the scenario file"
 
 
-def _problem(plan: Plan, program: PlanProgram, message: str) -> Problem:
+def _problem(plan: Plan, program: PlanProgram | PlanImage, message: str) -> Problem:
     return Problem(file=plan.file, line=program.line, column=1, message=f"{program.name}: {message}")

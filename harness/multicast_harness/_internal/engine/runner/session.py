@@ -21,6 +21,7 @@ from multicast_harness._internal.engine.runner import backends, plan_file
 from multicast_harness._internal.engine.runner.backends import MODEL, create
 from multicast_harness._internal.engine.runner.events import Listener, PhaseEntered, ignore
 from multicast_harness._internal.engine.runner.folder import RunFolder, claim, name_of, origin_of
+from multicast_harness._internal.engine.runner.images import prepare_images, report_preparation
 from multicast_harness._internal.engine.runner.limit_locations import check_supported
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.program_checks import check_allowed, check_program_files
@@ -31,6 +32,7 @@ from multicast_harness._internal.engine.runner.scenario_copy import scenario_cop
 from multicast_harness._internal.engine.runner.transcripts import Transcripts
 from multicast_harness._internal.errors import HarnessError, HostError, write_error
 from multicast_harness._internal.files import write_atomically
+from multicast_harness._internal.plan.types.images import PlanImage
 from multicast_harness._internal.plan.types.model import Plan
 
 _Run = tuple[Outcome, Sequence[Record]]
@@ -77,7 +79,7 @@ def run_plan(request: RunRequest, listen: Listener = ignore, key: str = "") -> O
 def _run_plan(request: RunRequest, listen: Listener, key: str) -> _Run:
     backend = create(request.backend)
     try:
-        folder = prepare_run(request, backend, backend.check_host)
+        folder = prepare_run(request, backend, backend.check_host, listen, key)
     except HarnessError as error:
         return Outcome(plan=request.plan, backend=request.backend, virtual=backend.virtual, error=error), ()
     try:
@@ -87,8 +89,14 @@ def _run_plan(request: RunRequest, listen: Listener, key: str) -> _Run:
         folder.release()
 
 
-def prepare_run(request: RunRequest, backend: Backend, check_host: Callable[[], None]) -> RunFolder:
-    """Perform the pre-run checks, then create and lock the run folder.
+def prepare_run(
+    request: RunRequest,
+    backend: Backend,
+    check_host: Callable[[], None],
+    listen: Listener = ignore,
+    key: str = "",
+) -> RunFolder:
+    """Perform the pre-run checks, prepare the images, and then create and lock the run folder.
 
     Raises ScenarioError if the backend does not support the plan, and HostError if the host lacks a
     requirement.
@@ -97,11 +105,16 @@ def prepare_run(request: RunRequest, backend: Backend, check_host: Callable[[], 
     check_supported(plan, backend)
     if request.compare and (plan.programs or (plan.lab_only_features and request.compare_leads)):
         check_supported(plan, create(request.compare))
-    check_allowed(plan, allowed=request.allow_programs)
+    check_allowed(plan, _needed_images(plan, backend), allowed=request.allow_programs)
     check_program_files(plan)
     check_host()
     backend.check_tools(plan)
+    prepare_images(plan, _needed_images(plan, backend), report_preparation(listen, key))
     return claim(parent, name_of(plan, request.backend) + request.suffix, origin_of(plan, parent))
+
+
+def _needed_images(plan: Plan, backend: Backend) -> tuple[PlanImage, ...]:
+    return () if backend.virtual else plan.used_images
 
 
 def execute_run(
@@ -136,7 +149,13 @@ def _compared(request: RunRequest, outcome: Outcome, records: Sequence[Record]) 
 def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen: Listener, key: str) -> _Run:
     began_s = time.monotonic()
     plan = request.plan
+    try:
+        # ``prepare_run`` has filled the cache, possibly in another process.
+        plan, images = prepare_images(plan, _needed_images(plan, backend))
+    except HarnessError as changed:
+        return Outcome(plan=plan, backend=backend.name, folder=folder.path, error=changed), ()
     options = Options(
+        images=images,
         folder=folder.path,
         captures=request.captures,
         hold=request.hold or request.hold_failed,

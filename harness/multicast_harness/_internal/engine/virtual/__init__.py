@@ -115,8 +115,7 @@ class VirtualBackend:
         if keep.wanted():
             from multicast_harness._internal.engine.virtual.persistent_labs import hold, limit_speed  # noqa: PLC0415  rarely needed
 
-            allowed = options.allow_host_control
-            hold(self._found(), limit_speed(plan, keep), keep, emit, allow_host_control=allowed)
+            hold(self._found(), limit_speed(plan, keep), keep, emit, options)
 
     def connect(self, plan: Plan, options: Options, emit: Emit) -> LabConnection:
         """Start a lab that a test controls, in a kernel that this process reuses for later tests."""
@@ -140,7 +139,7 @@ class VirtualBackend:
         # Programs get a dedicated kernel, because they could stall a shared kernel.
         # So do hosts with Open vSwitch, because a shared kernel lacks its datapath.
         has_ovs = VSCTL in tool_users(plan)
-        is_dedicated = bool(plan.programs) or memory_mb > memory.MEMORY_MB or has_ovs
+        is_dedicated = plan.runs_user_software or memory_mb > memory.MEMORY_MB or has_ovs
         if not is_dedicated and not _machines.get(kernel):
             self.prepare()
         if is_dedicated or not run(_machines[kernel], plan, options, emit):

@@ -150,7 +150,8 @@ def _run(job: Job) -> HarnessError | None:
         plan, options = job.read()
         programs = options.programs
         _reset_state(plan.seed, _DATE_S if programs is None else programs.start_timestamp)
-        with keeping_visible((job.folder, options.folder, *(programs.shared if programs else ()))):
+        cached = (image.root.parent for image in options.images.values())
+        with keeping_visible((job.folder, options.folder, *cached, *(programs.shared if programs else ()))):
             if programs is None and not plan.installed_fencing:
                 mount_shared_memory()
             else:

@@ -16,6 +16,7 @@ import sys
 import traceback
 import tty
 from contextlib import suppress
+from dataclasses import replace
 from importlib import import_module
 from pathlib import Path
 from typing import NoReturn
@@ -46,7 +47,7 @@ def serve(folder: Path) -> None:
     mount("sysfs", "/sys", "sysfs")
     mount_devices()
     wanted = (folder / "wanted").read_bytes()
-    plan, scenario, name, home, allow_host_control = pickle.loads(wanted)  # noqa: S301  written by our parent
+    plan, scenario, name, home, options = pickle.loads(wanted)  # noqa: S301  written by our parent
     import_module("multicast_harness._internal.engine.netns.lab")  # reads /proc
     os.chdir(home)
     gc.freeze()
@@ -54,7 +55,7 @@ def serve(folder: Path) -> None:
     notes_reader, notes_writer = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     if not os.fork():
         notes_reader.close()
-        _run_lab(plan, scenario, name, notes_writer, allow_host_control)
+        _run_lab(plan, scenario, name, notes_writer, options)
     notes_writer.close()
     line = os.open(LINE, os.O_RDWR | os.O_NOCTTY | os.O_NONBLOCK)
     tty.setraw(line)
@@ -82,7 +83,7 @@ def serve(folder: Path) -> None:
 
 
 def _run_lab(
-    plan: Plan, scenario: LiveScenario, name: str, notes: socket.socket, allow_host_control: bool
+    plan: Plan, scenario: LiveScenario, name: str, notes: socket.socket, options: Options
 ) -> NoReturn:
     """Run the lab, and send its phases and errors to the ``notes`` socket.
 
@@ -99,9 +100,8 @@ def _run_lab(
                 notes.send(pickle.dumps(record))
 
         keep = PersistentLabSettings(name=name, address=addresses.bind(name), scenario=scenario)
-        options = Options(folder=Path(), hold=True, keep=keep, allow_host_control=allow_host_control)
         try:
-            NetnsBackend().run(plan, options, emit)
+            NetnsBackend().run(plan, replace(options, keep=keep), emit)
         except HarnessError as error:
             notes.send(pickle.dumps(error))
         except KeyboardInterrupt:

@@ -15,7 +15,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from multicast_harness._internal.analysis.observations.model import Phase
-from multicast_harness._internal.engine.common.base import Emit, PersistentLabSettings
+from multicast_harness._internal.engine.common.base import Emit, Options, PersistentLabSettings
 from multicast_harness._internal.engine.control import addresses
 from multicast_harness._internal.engine.netns.network.limits import refusals
 from multicast_harness._internal.engine.virtual.guest_kernel import GuestKernel
@@ -49,9 +49,7 @@ def limit_speed(plan: Plan, keep: PersistentLabSettings) -> Plan:
     return plan
 
 
-def hold(
-    kernel: Path, plan: Plan, keep: PersistentLabSettings, emit: Emit, *, allow_host_control: bool = False
-) -> None:
+def hold(kernel: Path, plan: Plan, keep: PersistentLabSettings, emit: Emit, options: Options) -> None:
     """Build a persistent lab and keep it running until a user shuts it down.
 
     The scenario is run first, unless ``at_rest`` is set. The lab's phases are passed to ``emit``. Raises
@@ -61,7 +59,10 @@ def hold(
     with suppress(OSError):  # not permitted for unprivileged users
         os.setpriority(os.PRIO_PROCESS, 0, _NICE)
     here, there = socket.socketpair()
-    wanted = pickle.dumps((plan, keep.scenario, keep.name, Path.cwd(), allow_host_control))
+    options = Options(
+        folder=Path(), hold=True, images=options.images, allow_host_control=options.allow_host_control
+    )
+    wanted = pickle.dumps((plan, keep.scenario, keep.name, Path.cwd(), options))
     with closing(here), closing(GuestKernel(kernel, line=there.fileno(), wanted=wanted)) as machine:
         there.close()
         here.setblocking(False)

@@ -39,6 +39,9 @@ _SYS_FSOPEN, _SYS_FSCONFIG, _SYS_FSMOUNT = 430, 431, 432
 The numbers are the same on every architecture except Alpha and MIPS.
 """
 _FSCONFIG_CMD_CREATE = 6
+_SYS_OPEN_TREE, _SYS_MOVE_MOUNT = 428, 429
+_AT_FDCWD, _AT_RECURSIVE, _OPEN_TREE_CLONE, _MOVE_MOUNT_F_EMPTY_PATH = -100, 0x8000, 1, 4
+_PR_SET_DUMPABLE = 4
 _CLOEXEC = 1
 _PR_SET_PDEATHSIG, _PR_CAPBSET_READ, _PR_CAPBSET_DROP, _PR_SET_NO_NEW_PRIVS = 1, 23, 24, 38
 _CAPABILITY_VERSION_3 = 0x20080522
@@ -105,6 +108,28 @@ def detach_mount(target: str) -> None:
     _check(_libc().umount2(_text(target), ctypes.c_int(_MNT_DETACH)), target)
 
 
+def clone_mounts(path: str) -> int:
+    """Return a descriptor for a recursive bind mount of a path that is not attached yet (Linux 5.2)."""
+    flags = _OPEN_TREE_CLONE | _AT_RECURSIVE | os.O_CLOEXEC
+    return _number(_libc().syscall(_SYS_OPEN_TREE, _AT_FDCWD, _text(path), flags))
+
+
+def attach_mounts(tree: int, target: str) -> None:
+    """Attach the result of ``clone_mounts``, which may come from another mount namespace."""
+    _check(
+        _libc().syscall(_SYS_MOVE_MOUNT, tree, b"", _AT_FDCWD, _text(target), _MOVE_MOUNT_F_EMPTY_PATH),
+        target,
+    )
+
+
+def replace_root(mount_point: str) -> None:
+    """Make a mount the root of this mount namespace, and unmount the old root (pivot_root(2))."""
+    os.chdir(mount_point)
+    _check(_libc().pivot_root(b".", b"."), "pivot_root")
+    detach_mount(".")
+    os.chdir("/")
+
+
 def anonymous_tmpfs() -> int:
     """Return a descriptor for an empty tmpfs directory that is not mounted anywhere (Linux 5.2)."""
     context = _number(_libc().syscall(_SYS_FSOPEN, b"tmpfs", _CLOEXEC))
@@ -142,6 +167,11 @@ def set_parent_death_signal(number: int) -> None:
     Signal number 0 cancels the request.
     """
     _check(_prctl(_PR_SET_PDEATHSIG, number))
+
+
+def set_dumpable() -> None:
+    """Make this process own its files in /proc again after a change of its user."""
+    _check(_prctl(_PR_SET_DUMPABLE, 1))
 
 
 def drop_capabilities(numbers: Iterable[int]) -> None:

@@ -96,7 +96,7 @@ class ErrorCollector:
         """Add an error for an unknown name, suggesting the closest known name."""
         self._count += 1
         doubts = self._variant.doubts
-        made_as = kind if kind in {"stream", "step"} else "device"
+        made_as = kind if kind in {"stream", "step", "image"} else "device"
         if doubts is None or not doubts.affects_name(made_as, name):
             self._found.append(self._variant.where(loc).problem(_unknown(kind, name, known)))
 

@@ -411,6 +411,11 @@ class Plan:
         return any(action.kind is ActionKind.RELOAD_COROSYNC for action in self.actions)
 
     @property
+    def may_reload(self) -> bool:
+        """Whether a step or a user program can make corosync reload its configuration."""
+        return self.has_reloads or bool(self.programs)
+
+    @property
     def has_address_moves(self) -> bool:
         """Whether a step moves an address between nodes."""
         return any(action.kind is ActionKind.MOVE_ADDRESS for action in self.actions)

@@ -38,7 +38,7 @@ def _references(scenario: Scenario) -> Iterator[tuple[Loc, str | None]]:
 
 
 def image_assumptions(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption | ConditionalAssumption]:
-    """Yield an assumption for each image in a prediction, and for each built-in tool that ignores an image."""
+    """Yield an assumption for each image that the model or a built-in tool ignores."""
     if not plan.used_images:
         return
     for image in plan.used_images:

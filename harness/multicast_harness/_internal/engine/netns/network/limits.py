@@ -23,6 +23,7 @@ from multicast_harness._internal.net.wire.membership import Query
 from multicast_harness._internal.net.wire.pim import Hello
 from multicast_harness._internal.plan.settings.hosts import UNSOLICITED_V3_S
 from multicast_harness._internal.plan.settings.mld import SHARED_SETTINGS_PLATFORMS
+from multicast_harness._internal.plan.types.fencing import FencingKind
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import ActionKind, Cast, Plan, PlanSwitch
 from multicast_harness._internal.scenario.profiles import DataPlane, load
@@ -113,7 +114,18 @@ def refusals(plan: Plan, *, virtual_time: bool = False) -> tuple[str, ...]:
         *_load(plan),
         *_hold_times(plan),
         *_unsupported(plan),
+        *_pacemaker_images(plan),
     )
+
+
+def _pacemaker_images(plan: Plan) -> Iterator[str]:
+    for node, policy in plan.installed_fencing.items():
+        if policy.kind is not FencingKind.PROXMOX and plan.images_of(node):
+            yield (
+                f"{node}: Pacemaker cannot run from an image, because its fence agent needs this host's "
+                "Python; remove the image or the installed fencing software"
+            )
+            return
 
 
 def _timer_refusal(timer: TimerLimit, speed: float) -> UnsupportedSetting:

@@ -12,12 +12,13 @@ import os
 import time
 from collections.abc import Callable
 from contextlib import suppress
-from dataclasses import replace
+from dataclasses import asdict, replace
 from functools import partial
 
 from multicast_harness._internal.engine.common.base import Emit, PersistentLabSettings
 from multicast_harness._internal.engine.common.timeline import Timeline
 from multicast_harness._internal.engine.control import addresses
+from multicast_harness._internal.engine.control.image_process import ImageProcess
 from multicast_harness._internal.engine.control.messages import Message
 from multicast_harness._internal.engine.netns.linux.namespaces import inside
 from multicast_harness._internal.engine.netns.network.address_moves import move_address
@@ -27,7 +28,6 @@ from multicast_harness._internal.engine.netns.persistent.live_limits import chec
 from multicast_harness._internal.engine.netns.persistent.live_timeline import LiveTimeline
 from multicast_harness._internal.engine.netns.persistent.live_traffic import Deliveries, LiveTraffic
 from multicast_harness._internal.engine.netns.persistent.node_power import NodePower
-from multicast_harness._internal.engine.netns.persistent.sandboxes import Sandboxes
 from multicast_harness._internal.engine.netns.recording.clock import Clock
 from multicast_harness._internal.engine.netns.workloads.traffic import Traffic
 from multicast_harness._internal.name_matching import format_names, resolve_name
@@ -37,7 +37,7 @@ from multicast_harness._internal.plan.types.model import Action, ActionKind, Pla
 
 
 class LabDaemon:
-    """Serves user requests for a running lab. ``close`` terminates the programs that users run in the lab."""
+    """Serves user requests for a running lab."""
 
     def __init__(  # noqa: PLR0913  the parts of a lab
         self,
@@ -50,6 +50,7 @@ class LabDaemon:
         clock: Clock,
         emit: Emit,
         *,
+        power: NodePower,
         allow_host_control: bool = False,
     ) -> None:
         self._allow_host_control = allow_host_control
@@ -70,10 +71,10 @@ class LabDaemon:
             ),  # log the error, because no client is waiting for it and the lab remains usable
         )
         self._streams = LiveTraffic(plan, traffic, deliveries, devices.members_of, loop, clock)
-        self._rooms = Sandboxes.for_plan(plan)
-        self._power = NodePower(self._rooms, loop, clock.speed)
-        self.on_action: Callable[[Action], None] = lambda _: None
-        """Called after each action, so that it also affects the programs of the scenario."""
+        self._sandboxes = power.sandboxes
+        self._power = power
+        self.on_action: Callable[[Action], None] = power.follow
+        """Applies each action to the sandboxes and to the programs in them."""
         self._entered: set[str] = set()
         self._user = os.open("/proc/self/ns/user", os.O_RDONLY | os.O_CLOEXEC)
         self._visitors = ControlServer(
@@ -94,22 +95,18 @@ class LabDaemon:
         now_s = self._clock.now()
         if not self._scenario.at_rest:
             self._timeline.executed = sum(action.at_s <= now_s for action in self._plan.actions)
-        for action in self._plan.actions[: self._timeline.executed]:
-            self._power.follow(action)
         self._timeline.follow(self._plan, now_s)
         self._visitors.listen(self._keep.address)
 
     def _execute(self, timeline: Timeline, action: Action) -> None:
         timeline.carry_out(action)
-        self._power.follow(action)
         self.on_action(action)
         if action.kind is ActionKind.BOOT:
             self._entered.discard(action.target)  # the new network namespace has no control socket
 
     def close(self) -> None:
-        """Stop accepting requests and terminate every program in the lab."""
+        """Stop accepting requests."""
         self._visitors.close()
-        self._rooms.close()
         os.close(self._user)
 
     # --- status requests ----------------------------------------------------------------------------------
@@ -141,12 +138,14 @@ class LabDaemon:
         device, network = self._resolve_device(request["device"])
         if obstacle := self._power.describe_obstacle(device):
             raise StepError(obstacle)
-        kinds = {"user": self._user, **self._rooms.enter(device, network)}
+        kinds = {"user": self._user, **self._sandboxes.enter(device, network)}
         if device not in self._entered:
             self._entered.add(device)
             with inside(network), suppress(addresses.NameTakenError):
                 self._visitors.listen(addresses.bind(self._keep.name))
         response = {"device": device, "kinds": list(kinds), "allow_host_control": self._allow_host_control}
+        if (image := self._sandboxes.image_of(device)) is not None:
+            response["image"] = asdict(ImageProcess.for_node(image, device))
         return response, tuple(kinds.values())
 
     def _capture_point(self, request: Message) -> Answer:
@@ -163,7 +162,7 @@ class LabDaemon:
                 f"{format_names(f'{device}:{other}' for other in ports)}"
             )
         port = resolve_name(port, ports, f"port of {device}") if port else ports[0]
-        processes = self._rooms.enter(device, network)["pid"]
+        processes = self._sandboxes.enter(device, network)["pid"]
         kinds = {"user": self._user, "pid": processes, "net": network}
         return {"device": device, "port": port, "kinds": list(kinds)}, tuple(kinds.values())
 

@@ -25,6 +25,9 @@ def check_live_plan(built: Plan, plan: Plan, delays_hint: str, *, virtual_time: 
         raise StepError(
             "a running lab cannot start, stop or reload corosync; add the step to the scenario file"
         )
+    prepared = {image.name for image in built.images if image.digest}
+    if unprepared := [image.name for image in plan.used_images if image.name not in prepared]:
+        raise StepError(f"this lab was built without the image {unprepared[0]}; start the lab with mcast up")
     if missing := set(plan.relayed) - set(built.relayed):
         first, second = min(missing, key=str)
         raise StepError(

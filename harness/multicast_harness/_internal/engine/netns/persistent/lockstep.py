@@ -22,6 +22,7 @@ from multicast_harness._internal.engine.common.programs import (
     StartProgram,
 )
 from multicast_harness._internal.engine.netns.persistent.live_timeline import LiveTimeline, MakeExecutor
+from multicast_harness._internal.engine.netns.persistent.node_power import NodePower
 from multicast_harness._internal.engine.netns.persistent.supervisor import Supervisor
 from multicast_harness._internal.engine.netns.recording.clock import Clock
 from multicast_harness._internal.errors import HarnessError, RuleRejectedError
@@ -35,6 +36,7 @@ class Lockstep:
     def __init__(
         self,
         plan: Plan,
+        power: NodePower,
         settings: ProgramSettings,
         networks: Mapping[str, int],
         executor: MakeExecutor,
@@ -51,7 +53,7 @@ class Lockstep:
 
         In a real-time lab, programs can also produce output between requests.
         """
-        self._programs = Supervisor(plan, settings, networks, loop, clock, self._observe)
+        self._programs = Supervisor(power, settings, networks, loop, clock, self._observe)
         self._timeline = LiveTimeline(executor, loop, clock, _raise)
 
     def serve(self, controller: Controller) -> None:

@@ -13,6 +13,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
+from multicast_harness._internal.engine.netns.persistent import image_root
 from multicast_harness._internal.net.sockets import system_calls as kernel
 
 OWN_FILES = Path("/run/mcast")
@@ -29,6 +30,27 @@ class PrivateMounts:
         self._files = 0
         self._own_mounts: set[bytes] = set()
         """The IDs of the mounts that survive a boot."""
+        self._overlays: set[int] = set()
+        """The device numbers of the sandbox's images."""
+        self._run_folders: list[tuple[Path, os.stat_result]] = []
+
+    def enter_image(self, root: Path, shared: Iterable[Path]) -> None:
+        """Make an image the root of a new mount namespace. Only the host paths in ``shared`` stay visible."""
+        self._shared = image_root.enter_image(root, shared)
+        self._overlays.add(_ROOT.stat().st_dev)
+        self._devices |= self._overlays
+        self._run_folders = []
+        for name, children, _ in os.walk("/run"):
+            children[:] = [child for child in children if Path(name, child) not in self._shared]
+            self._run_folders.append((Path(name), Path(name).stat()))
+
+    def restore_run_folders(self) -> None:
+        """Create the folders that the image has in /run, where its programs expect them after each boot."""
+        for folder, status in self._run_folders:
+            if not os.path.lexists(folder):
+                folder.mkdir()
+                folder.chmod(stat.S_IMODE(status.st_mode))
+                os.chown(folder, status.st_uid, status.st_gid)
 
     def keep_current_mounts(self) -> None:
         """Exclude all current mounts from ``remove_other_mounts``."""
@@ -106,6 +128,8 @@ class PrivateMounts:
         file.write_bytes(content)
 
     def _is_private(self, path: Path) -> bool:
+        if path not in self._shared and path.is_file() and path.parent.stat().st_dev in self._overlays:
+            return True  # a file in an overlay reports the device of its layer
         return path.stat().st_dev in self._devices
 
     def _create_directory(self, directory: Path) -> None:

@@ -20,7 +20,7 @@ class NodePower:
     """
 
     def __init__(self, sandboxes: Sandboxes, loop: Loop, speed: float) -> None:
-        self._sandboxes = sandboxes
+        self.sandboxes = sandboxes
         self._loop = loop
         self._speed = speed
         self.off: set[str] = set()
@@ -36,13 +36,13 @@ class NodePower:
 
     def follow(self, action: Action, stopped_groups: tuple[int, ...] = ()) -> None:
         """Apply an action. The process groups in ``stopped_groups`` stay stopped when their host resumes."""
-        host, send = action.target, partial(self._sandboxes.signal_all, action.target)
+        host, send = action.target, partial(self.sandboxes.signal_all, action.target)
         match action.kind:
             case ActionKind.PAUSE:
                 self.paused.add(host)
                 send(signal.SIGSTOP)
             case ActionKind.RESUME:
-                self.paused.remove(host)
+                self.paused.discard(host)
                 send(signal.SIGCONT, stopped_groups)
             case ActionKind.SHUTDOWN:
                 send(signal.SIGTERM)
@@ -55,10 +55,12 @@ class NodePower:
                 self._power_off(action, 0.0)
             case ActionKind.BOOT:
                 self._kill(self._ending.get(host))
-                self._sandboxes.discard(host)
-                self.off.remove(host)
+                self.sandboxes.discard(host)
+                self.off.discard(host)
             case ActionKind.LINUX:
-                self._sandboxes.write_files(host, action.files)
+                self.sandboxes.write_files(host, action.files)
+            case ActionKind.INSTALL:
+                self.sandboxes.install(host, action.image)
             case _:
                 pass
 
@@ -71,4 +73,4 @@ class NodePower:
     def _kill(self, action: Action | None) -> None:
         if action is not None and self._ending.get(action.target) is action:
             del self._ending[action.target]
-            self._sandboxes.kill_all(action.target)
+            self.sandboxes.kill_all(action.target)

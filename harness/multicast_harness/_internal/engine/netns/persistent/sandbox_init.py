@@ -17,14 +17,18 @@ import socket
 import struct
 from collections.abc import Container, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NoReturn
 
+from multicast_harness._internal.engine.common.priority import raise_own_priority
 from multicast_harness._internal.engine.common.programs import ProgramSettings, StartProgram
 from multicast_harness._internal.engine.control.host_protection import keeping_files_hidden
+from multicast_harness._internal.engine.control.image_process import ImageProcess
 from multicast_harness._internal.engine.control.local_exec import NAMESPACE_KINDS, PAUSE_MARKER
+from multicast_harness._internal.engine.netns.persistent import image_root
 from multicast_harness._internal.engine.netns.persistent.mounts import OWN_FILES, PrivateMounts
+from multicast_harness._internal.engine.netns.persistent.spawning import IGNORED_SIGNALS, spawn
 from multicast_harness._internal.engine.node_programs import isolation
 from multicast_harness._internal.net.sockets import system_calls as kernel
 
@@ -39,7 +43,16 @@ CREATED_KINDS = ("mnt", "uts", "ipc")
 _MAX_HOSTNAME_LENGTH = 64
 _MAX_DESCRIPTORS = 4
 _SIOCSIFFLAGS, _IFF_UP = 0x8914, 1
-_IGNORED = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT, signal.SIGPIPE, signal.SIGXFSZ)
+_IMAGE_UMASK = 0o022
+_UNPRIVILEGED_PORTS = Path("/proc/sys/net/ipv4/ip_unprivileged_port_start")
+
+
+@dataclass(frozen=True, slots=True)
+class NodeImage:
+    """The root file system of a sandbox, and the settings for its programs."""
+
+    root: Path
+    process: ImageProcess
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,9 +60,13 @@ class CreateSandbox:
     """A request to create a device's sandbox. It is sent with the device's network namespace.
 
     If the device has had a sandbox before, the new sandbox keeps only the files that a disk would keep.
+    If ``is_running`` is true, only the image changes. ``private`` lists further private directories.
     """
 
     device: str
+    image: NodeImage | None = None
+    private: tuple[str, ...] = ()
+    is_running: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,15 +103,24 @@ def describe(error: OSError) -> str:
 
 
 def run(
-    control: socket.socket, exits: socket.socket, hosts: str, settings: ProgramSettings | None
+    control: socket.socket,
+    exits: socket.socket,
+    hosts: str,
+    settings: ProgramSettings | None,
+    read_only: Sequence[Path],
 ) -> NoReturn:
-    """Serve requests until the lab's process closes ``control`` or exits."""
+    """Serve requests until the lab's process closes ``control`` or exits.
+
+    No sandbox can change the host's folders in ``read_only``.
+    """
     try:
         gc.disable()  # finalisers of inherited objects must not close reused descriptors
-        for number in _IGNORED:
+        for number in IGNORED_SIGNALS:
             signal.signal(number, signal.SIG_IGN)
         with suppress(OSError):
-            if settings is not None and settings.heartbeat is not None:
+            if settings is None:
+                raise_own_priority()  # the lab waits for this process, which starts no programs
+            elif settings.heartbeat is not None:
                 # In virtual time, the fair scheduler would make the order of programs depend on earlier labs.
                 os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(1))
             else:
@@ -102,7 +128,10 @@ def run(
                 os.setpriority(os.PRIO_PROCESS, 0, 0)
         _close_all_but(control.fileno(), exits.fileno())
         os.setsid()  # programs must not reach the user's terminal
-        _Init(control, exits, hosts, settings).serve()
+        init = _Init(control, exits, hosts, settings)
+        for folder in read_only:
+            image_root.make_read_only(folder)
+        init.serve()
     except OSError as error:
         control.send(pickle.dumps(describe(error)))
     finally:
@@ -118,6 +147,32 @@ def _close_all_but(*kept: int) -> None:
     os.closerange(first, os.sysconf("SC_OPEN_MAX"))
 
 
+@dataclass(slots=True)
+class _Disk:
+    """The file systems of a device. The added ``directories`` and ``files`` survive a change of the image."""
+
+    mounts: PrivateMounts
+    image: NodeImage | None
+    directories: dict[Path, None] = field(default_factory=dict)
+    files: dict[Path, bytes] = field(default_factory=dict)
+
+    def add_directory(self, directory: Path) -> None:
+        """Make a directory private. In an image, a new directory belongs to the image's user."""
+        is_new = not directory.exists()
+        self.mounts.add_directory(directory)
+        self.directories[directory] = None
+        if is_new and self.image is not None:
+            os.chown(directory, *self.image.process.owner)
+
+    def add_file(self, file: Path, content: bytes) -> None:
+        """Create or replace a private file. In an image, a new file belongs to the image's user."""
+        is_new = not file.exists()
+        self.mounts.add_file(file, content)
+        self.files[file] = content
+        if is_new and self.image is not None:
+            os.chown(file, *self.image.process.owner)
+
+
 class _Init:
     """The state of the init process, which enters a sandbox's namespaces when a request requires it."""
 
@@ -129,7 +184,8 @@ class _Init:
         self._hosts = hosts
         self._settings = settings
         self._namespaces: dict[str, dict[str, int]] = {}
-        self._mounts: dict[str, PrivateMounts] = {}
+        self._disks: dict[str, _Disk] = {}
+        self._umask = os.umask(_IMAGE_UMASK)
         kernel.unshare(kernel.CLONE_NEWNS)  # a namespace that this process is allowed to return to
         kernel.mount(None, "/", None, kernel.MS_REC | kernel.MS_SLAVE)  # do not propagate mounts to the host
         if settings is not None and (isolation.AGENT_FOLDER / "pacemakerd").exists():
@@ -175,7 +231,7 @@ class _Init:
     def _handle(self, request: InitRequest, descriptors: list[int]) -> tuple[int, list[int]]:
         match request:
             case CreateSandbox():
-                made = self._create(request.device, descriptors[0])
+                made = self._create(request, descriptors[0])
                 return 0, [made[kind] for kind in CREATED_KINDS]
             case WriteFiles():
                 self._enter(request.device)
@@ -199,26 +255,29 @@ class _Init:
     def _enter(self, device: str) -> None:
         for kind, descriptor in self._namespaces[device].items():
             kernel.setns(descriptor, NAMESPACE_KINDS[kind])
+        os.umask(self._umask if self._disks[device].image is None else _IMAGE_UMASK)
 
-    def _create(self, device: str, network: int) -> Mapping[str, int]:
+    def _create(self, request: CreateSandbox, network: int) -> Mapping[str, int]:
         """Create a sandbox with its host name, mounts and loopback interface, and return its namespaces."""
-        if (mounts := self._mounts.get(device)) is None:
-            kernel.setns(self._home, kernel.CLONE_NEWNS)
-            kernel.unshare(kernel.CLONE_NEWNS)
+        device = request.device
+        os.umask(_IMAGE_UMASK)
+        if device in self._disks:
+            self._reuse_disk(request)
         else:
-            self._enter(device)
-            for descriptor in self._namespaces.pop(device).values():
-                os.close(descriptor)
-            mounts.remove_other_mounts()
-            for folder in _VOLATILE:
-                mounts.empty_directory(Path(folder).resolve())
+            self._create_disk(request)
+        mounts = self._disks[device].mounts
         kernel.setns(network, kernel.CLONE_NEWNET)
-        kernel.unshare(kernel.CLONE_NEWUTS | kernel.CLONE_NEWIPC)
-        socket.sethostname(device[:_MAX_HOSTNAME_LENGTH])
-        mounts = mounts or self._mount_private_files(device)
-        if self._settings is not None:
-            for folder in ("/var/lib/corosync", "/run/lock"):
-                mounts.add_directory(Path(folder))
+        if not request.is_running:
+            kernel.unshare(kernel.CLONE_NEWUTS | kernel.CLONE_NEWIPC)
+            socket.sethostname(device[:_MAX_HOSTNAME_LENGTH])
+        if request.image is not None:
+            mounts.restore_run_folders()
+            Path(request.image.process.directory).mkdir(parents=True, exist_ok=True)
+            with suppress(OSError):  # as in Docker, an image's user may bind any port
+                _UNPRIVILEGED_PORTS.write_bytes(b"0")
+        standard = () if self._settings is None else ("/var/lib/corosync", "/run/lock")
+        for folder in (*standard, *request.private):
+            self._disks[device].add_directory(Path(folder))
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sock:
             fcntl.ioctl(sock, _SIOCSIFFLAGS, struct.pack("16sH14x", b"lo", _IFF_UP))
         mounts.keep_current_mounts()
@@ -227,47 +286,73 @@ class _Init:
             for kind, folder in (("proc", "/proc"), ("sysfs", "/sys")):
                 with suppress(OSError):  # not allowed in a container that masks parts of them
                     kernel.mount(kind, folder, kind)
-        self._mounts[device] = mounts
         self._namespaces[device] = {kind: _open_namespace(kind) for kind in ("net", *CREATED_KINDS)}
         return self._namespaces[device]
 
-    def _mount_private_files(self, device: str) -> PrivateMounts:
-        mounts = PrivateMounts(() if self._settings is None else self._settings.shared)
-        for folder in (*_VOLATILE, *(_PERSISTENT_LAB_STATE if self._settings is None else _HOST_STATE)):
-            mounts.replace_directory(Path(folder))
+    def _create_disk(self, request: CreateSandbox) -> None:
+        """Continue in a new mount namespace with the initial files of a device."""
+        disk = _Disk(PrivateMounts(() if self._settings is None else self._settings.shared), request.image)
+        self._enter_new_root(disk)
+        state = _PERSISTENT_LAB_STATE if self._settings is None else _HOST_STATE
+        for folder in _VOLATILE if request.image else (*_VOLATILE, *state):
+            disk.mounts.replace_directory(Path(folder))
         OWN_FILES.mkdir()
-        mounts.add_file(Path("/etc/hosts"), self._hosts.encode())
-        if Path("/etc/hostname").exists():
-            mounts.add_file(Path("/etc/hostname"), f"{device}\n".encode())
-        return mounts
+        disk.add_file(Path("/etc/hosts"), self._hosts.encode())
+        if request.image or Path("/etc/hostname").exists():
+            disk.add_file(Path("/etc/hostname"), f"{request.device}\n".encode())
+        self._disks[request.device] = disk
+
+    def _reuse_disk(self, request: CreateSandbox) -> None:
+        """Continue with the files that a device has after a boot, a change of its image, or both."""
+        disk = self._disks[request.device]
+        self._enter(request.device)
+        for descriptor in self._namespaces.pop(request.device).values():
+            os.close(descriptor)
+        if not request.is_running:
+            disk.mounts.remove_other_mounts()
+            for folder in _VOLATILE:
+                disk.mounts.empty_directory(Path(folder).resolve())
+        if request.image == disk.image:
+            return
+        disk.image = request.image
+        os.umask(_IMAGE_UMASK)
+        # Running programs stay in the old mount namespace, and share these directories with the new programs.
+        with image_root.cloned_mounts((*map(Path, _VOLATILE), *disk.directories)) as kept:
+            self._enter_new_root(disk)
+            image_root.attach_all(kept)
+        for file, content in disk.files.items():
+            if kept.keys().isdisjoint(file.parents):
+                disk.add_file(file, content)
+
+    def _enter_new_root(self, disk: _Disk) -> None:
+        kernel.setns(self._home, kernel.CLONE_NEWNS)
+        kernel.unshare(kernel.CLONE_NEWNS)
+        if disk.image is not None:
+            disk.mounts.enter_image(
+                disk.image.root, () if self._settings is None else self._settings.requested
+            )
 
     def _add_paths(self, device: str, directories: Sequence[str], files: Mapping[str, bytes]) -> None:
         """Add private directories and files to the sandbox that this process has entered."""
         if not directories and not files:
             return
-        mounts = self._mounts[device]
-        with mounts.keeping_new_mounts():
+        disk = self._disks[device]
+        with disk.mounts.keeping_new_mounts():
             for directory in directories:
-                mounts.add_directory(Path(directory))
+                disk.add_directory(Path(directory))
             for file, content in files.items():
-                mounts.add_file(Path(file), content)
+                disk.add_file(Path(file), content)
 
     def _start(self, request: StartProgram, streams: list[int]) -> int:
         """Start a program in its own process group, and return its process ID."""
         assert self._settings is not None
         self._enter(request.host)
         self._add_paths(request.host, request.private, request.files)
-        os.chdir(self._settings.directory)
-        environment = {**self._settings.environment, **request.environment}
-        os.environ["PATH"] = environment.get("PATH", os.defpath)  # posix_spawnp searches the caller's PATH
-        return os.posix_spawnp(
-            request.argv[0],
-            request.argv,
-            environment,
-            file_actions=[(os.POSIX_SPAWN_DUP2, stream, number) for number, stream in enumerate(streams)],
-            setpgroup=0,
-            setsigdef=_IGNORED,
-        )
+        image = self._disks[request.host].image
+        process = None if image is None else image.process
+        defaults = process or self._settings
+        os.chdir(defaults.directory)
+        return spawn(request.argv, {**defaults.environment, **request.environment}, streams, process)
 
     def _signal_all(self, request: SignalAll) -> None:
         """Signal the processes of a sandbox, including daemons that have left their process group.

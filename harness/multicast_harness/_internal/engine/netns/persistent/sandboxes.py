@@ -3,7 +3,8 @@
 A sandbox combines one of the lab's network namespaces with its own host name, IPC objects and mounts.
 /etc/hosts contains the scenario's names. /run, /dev/shm and corosync's state directory are empty and private,
 and /proc and /sys reflect the sandbox. If the lab starts the programs itself, /tmp and the state directories
-below /var are private too. All other files are shared with the host.
+below /var are private too. All other files come from the device's image, or are shared with the host.
+The installed corosync uses the same files, but is a child of the lab (see ``isolation.join_sandbox``).
 
 All sandboxes share one PID namespace, whose init process creates the sandboxes. The init process exits when
 the lab's process exits for any reason, and the kernel then kills every program in the namespace.
@@ -16,21 +17,28 @@ import pickle
 import select
 import signal
 import socket
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
 
 from multicast_harness._internal.engine.common.programs import (
     ProgramSettings,
     ProgramStartError,
     StartProgram,
 )
+from multicast_harness._internal.engine.control.image_process import ImageProcess
+from multicast_harness._internal.engine.images.prepared import PreparedImage
 from multicast_harness._internal.engine.netns.persistent import sandbox_init as init
 from multicast_harness._internal.errors import HostError, LabError
 from multicast_harness._internal.net.sockets import system_calls as kernel
 from multicast_harness._internal.plan.types.devices import HostFiles
+from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.plan.workloads.corosync_fields import CONFIG_FILE
 
 _RESPONSE_TIMEOUT_S = 10.0
 _MESSAGE_SIZE = 1 << 16
+_COROSYNC_FOLDERS = ("/etc/corosync", "/var/lib/corosync")
 SANDBOX_HINT = (
     "use a kernel with CONFIG_PID_NS and CONFIG_UTS_NS; in a container, also grant permission to mount "
     "file systems"
@@ -43,7 +51,12 @@ class Sandboxes:
     Each device's sandbox is created when it is first entered.
     """
 
-    def __init__(self, hosts: str, settings: ProgramSettings | None = None) -> None:
+    def __init__(
+        self,
+        hosts: str,
+        settings: ProgramSettings | None = None,
+        images: Mapping[str, PreparedImage] | None = None,
+    ) -> None:
         """Initialise the sandbox manager. ``hosts`` is the content of /etc/hosts in every sandbox.
 
         ``settings`` is required for ``start``.
@@ -53,19 +66,44 @@ class Sandboxes:
         self._init: _InitProcess | None = None
         self._made: dict[str, dict[str, int]] = {}
         self._unwritten: dict[str, dict[str, str]] = {}
+        self.images = images or {}
+        self._installed: dict[str, PreparedImage] = {}
+        self._mounted: dict[str, PreparedImage | None] = {}
+        self._cluster_nodes: set[str] = set()
+        self._in_use: set[str] = set()
+        """The devices on which a user program may have started since the last boot."""
 
     @classmethod
-    def for_plan(cls, plan: Plan, settings: ProgramSettings | None = None) -> Sandboxes:
-        """Return sandboxes that contain a plan's host names, and the initial files of each host."""
-        sandboxes = cls(hosts_file(plan), settings)
+    def for_plan(
+        cls, plan: Plan, settings: ProgramSettings | None, images: Mapping[str, PreparedImage]
+    ) -> Sandboxes:
+        """Return sandboxes that contain a plan's host names, and the initial image and files of each host."""
+        sandboxes = cls(hosts_file(plan), settings, images)
+        for tool in plan.tools:
+            if isinstance(tool, PlanCorosync) and tool.made is Made.SYSTEM:
+                sandboxes._cluster_nodes.update(plan.host(name).owner for name in tool.hosts)
         for host in plan.hosts:
             sandboxes.write_files(host.owner, host.files)
+            if host.image:
+                sandboxes.install(host.owner, host.image)
         return sandboxes
 
+    def install(self, device: str, image: str) -> None:
+        """Select the image for the programs that start on a device from now on."""
+        if image not in self.images:
+            raise LabError(f"the image {image} has not been prepared for this lab")
+        self._installed[device] = self.images[image]
+
+    def image_of(self, device: str) -> PreparedImage | None:
+        """Return the current image of a device, or None if the device uses the host's files."""
+        return self._installed.get(device)
+
     def write_files(self, device: str, files: HostFiles = ()) -> None:
-        """Create or replace files in a device's sandbox, now or when the sandbox is created."""
+        """Create or replace files in a device's sandbox, now or when a user program first needs them."""
         self._unwritten.setdefault(device, {}).update(files)
-        if device in self._made and (pending := self._unwritten.pop(device)):
+        if device in self._cluster_nodes:  # the node writes this file itself, with the lab's log settings
+            self._unwritten[device].pop(CONFIG_FILE, None)
+        if device in self._in_use and (pending := self._unwritten.pop(device)):
             result, _ = self._process.ask(init.WriteFiles(device, pending))
             if isinstance(result, str):
                 raise LabError(f"cannot write the files of {device}: {result}")
@@ -76,13 +114,30 @@ class Sandboxes:
         The caller must not close the descriptors. Raises HostError if the kernel cannot provide the
         namespaces.
         """
-        if device not in self._made:
-            result, made = self._process.ask(init.CreateSandbox(device), [network])
+        self.mount_namespace(device, network)
+        self._in_use.add(device)
+        self.write_files(device)
+        return {"pid": self._process.namespace, "net": network, **self._made[device]}
+
+    def mount_namespace(self, device: str, network: int) -> int:
+        """Like ``enter``, but return only the mount namespace, for a tool that the lab itself supervises."""
+        image = self.image_of(device)
+        if device not in self._made or image != self._mounted[device]:
+            request = init.CreateSandbox(
+                device,
+                image=None
+                if image is None
+                else init.NodeImage(image.root, ImageProcess.for_node(image, device)),
+                private=_COROSYNC_FOLDERS if device in self._cluster_nodes else (),
+                is_running=device in self._made,
+            )
+            result, made = self._process.ask(request, [network])
             if isinstance(result, str):
                 raise _unavailable(result)
+            self._close_namespaces(device)
             self._made[device] = dict(zip(init.CREATED_KINDS, made, strict=True))
-            self.write_files(device)
-        return {"pid": self._process.namespace, "net": network, **self._made[device]}
+            self._mounted[device] = image
+        return self._made[device]["mnt"]
 
     def start(self, request: StartProgram, network: int, streams: Sequence[int]) -> int:
         """Start a program with the given standard streams, and return the ID of its process group.
@@ -107,13 +162,17 @@ class Sandboxes:
 
     def signal_all(self, device: str, number: int, spared: tuple[int, ...] = ()) -> None:
         """Send a signal to every process on a device, except to the process groups in ``spared``."""
-        if device in self._made:
+        if device in self._in_use:
             result, _ = self._process.ask(init.SignalAll(device, number, spared))
             if isinstance(result, str):
                 raise LabError(f"cannot signal the processes of {device}: {result}")
 
     def discard(self, device: str) -> None:
         """Release a device's sandbox. The next call of ``enter`` creates the sandbox of a booted device."""
+        self._in_use.discard(device)
+        self._close_namespaces(device)
+
+    def _close_namespaces(self, device: str) -> None:
         for descriptor in self._made.pop(device, {}).values():
             os.close(descriptor)
 
@@ -147,7 +206,8 @@ class Sandboxes:
     @property
     def _process(self) -> _InitProcess:
         if self._init is None:
-            self._init = _InitProcess(self._hosts, self._settings)
+            roots = [image.root for image in self.images.values()]
+            self._init = _InitProcess(self._hosts, self._settings, roots)
         return self._init
 
 
@@ -163,7 +223,7 @@ def hosts_file(plan: Plan) -> str:
 class _InitProcess:
     """The lab's connection to the init process of the sandboxes."""
 
-    def __init__(self, hosts: str, settings: ProgramSettings | None) -> None:
+    def __init__(self, hosts: str, settings: ProgramSettings | None, read_only: Sequence[Path]) -> None:
         self._control, control = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         self.exits, exits = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         # Unsharing a PID namespace affects all future children, so do it in a short-lived child process.
@@ -172,7 +232,7 @@ class _InitProcess:
             try:
                 kernel.unshare(kernel.CLONE_NEWPID)
                 if not os.fork():
-                    init.run(control, exits, hosts, settings)
+                    init.run(control, exits, hosts, settings, read_only)
             except OSError as error:
                 control.send(pickle.dumps(init.describe(error)))
             finally:

@@ -19,6 +19,7 @@ from multicast_harness._internal.engine.common.programs import (
     ProgramStartError,
     StartProgram,
 )
+from multicast_harness._internal.engine.netns.persistent.node_power import NodePower
 from multicast_harness._internal.engine.netns.persistent.supervisor import Supervisor
 from multicast_harness._internal.engine.netns.recording.clock import Clock
 from multicast_harness._internal.net.sockets.loop import Loop
@@ -45,6 +46,7 @@ class ScheduledPrograms:
     def __init__(
         self,
         plan: Plan,
+        power: NodePower,
         settings: ProgramSettings,
         networks: Mapping[str, int],
         loop: Loop,
@@ -62,7 +64,7 @@ class ScheduledPrograms:
         """The programs that are being stopped, each mapped to whether it must restart after it exits."""
         self._waiting: dict[_Key, None] = {}
         """The programs that start when their paused host resumes."""
-        self._supervisor = Supervisor(plan, settings, networks, loop, clock, self._observe)
+        self._supervisor = Supervisor(power, settings, networks, loop, clock, self._observe)
 
     def start(self) -> None:
         """Schedule the first start of the programs that start with their hosts."""

@@ -26,11 +26,10 @@ from multicast_harness._internal.engine.common.programs import (
 )
 from multicast_harness._internal.engine.netns.persistent.node_power import NodePower
 from multicast_harness._internal.engine.netns.persistent.output import MAX_LINE_LENGTH, LineSplitter
-from multicast_harness._internal.engine.netns.persistent.sandboxes import Sandboxes
 from multicast_harness._internal.engine.netns.recording.clock import Clock
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.net.sockets.system_calls import memfd_create
-from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
+from multicast_harness._internal.plan.types.model import Action, ActionKind
 from multicast_harness._internal.secrets import redact_command
 from multicast_harness._internal.terminal import strip_controls
 
@@ -80,7 +79,7 @@ class Supervisor:
 
     def __init__(
         self,
-        plan: Plan,
+        power: NodePower,
         settings: ProgramSettings,
         networks: Mapping[str, int],
         loop: Loop,
@@ -92,8 +91,8 @@ class Supervisor:
         self._loop = loop
         self._clock = clock
         self._emit = emit
-        self._sandboxes = Sandboxes.for_plan(plan, settings)
-        self.power = NodePower(self._sandboxes, loop, clock.speed)
+        self._sandboxes = power.sandboxes
+        self.power = power
         self._processes: list[_Process] = []
         self._exits: int | None = None
         if settings.heartbeat is not None:
@@ -105,6 +104,11 @@ class Supervisor:
             raise ProgramStartError(f"cannot start {request.program}: {obstacle}")
         if self._running(request.program, request.host) is not None:
             raise ProgramStartError(f"cannot start {request.program} on {request.host}: it is still running")
+        if not request.argv:
+            image = self._sandboxes.image_of(request.host)
+            if image is None or not image.command:
+                raise ProgramStartError(f"the image of {request.host} has no command; specify the program")
+            request = replace(request, argv=image.command)
         identity = {PROGRAM_VARIABLE: f"{request.program} on {request.host}", "MCAST_NODE": request.host}
         request = replace(request, environment={**request.environment, **identity})
         at_s = self._clock.now()

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import json
 import signal
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from functools import partial
 from pathlib import Path
 
@@ -24,7 +24,7 @@ from multicast_harness._internal.engine.common.probe_records import HostToolReco
 from multicast_harness._internal.engine.netns.network.devices import Devices
 from multicast_harness._internal.engine.netns.recording.clock import Clock
 from multicast_harness._internal.engine.netns.workloads.probe_output import ToolOutput
-from multicast_harness._internal.engine.netns.workloads.probe_process import ToolProcess
+from multicast_harness._internal.engine.netns.workloads.probe_process import SandboxAccess, ToolProcess
 from multicast_harness._internal.net.protocols.probes.program import OutputLine, ProgramExited
 from multicast_harness._internal.net.sockets.loop import Loop
 
@@ -50,7 +50,10 @@ class InstalledProbe:
     ) -> None:
         self._argv = argv
         self._name = argv[0]
-        if argv[0] == "unshare":  # the script that runs the corosync daemons
+        self.sandbox: Callable[[], int] | None = None
+        """Returns the mount namespace of the host's sandbox, if the program runs there."""
+        self._is_script = installed_program(account.tool).is_script
+        if self._is_script:
             self._name = "corosync-qnetd" if hosted.role is ProgramRole.SERVER else account.tool.program
         self._hosted = hosted
         self.account = account
@@ -95,6 +98,7 @@ class InstalledProbe:
     def start(self) -> None:
         """Start the program unless it has already been started. Raises HostError or LabError."""
         if self._process is None:
+            sandbox = None if self.sandbox is None else SandboxAccess(self.sandbox(), self._is_script)
             with self._devices.enter_host(self._hosted.host):
                 self._process = ToolProcess(
                     self._argv,
@@ -104,6 +108,7 @@ class InstalledProbe:
                     terminal=self._has_terminal,
                     own_group=bool(self._hosted.pauses),
                     has_input=self._is_service,
+                    sandbox=sandbox,
                 )
             if self._is_service:
                 run_below_lab(self._process.pid)

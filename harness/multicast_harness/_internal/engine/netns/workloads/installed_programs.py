@@ -5,6 +5,7 @@ Installed programs always run in real time.
 
 from __future__ import annotations
 
+import ctypes
 import subprocess
 
 from multicast_harness._internal.engine.common.host_programs import ProgramRole, ScheduledProgram
@@ -26,16 +27,44 @@ def check_tools(plan: Plan) -> None:
         if tool.made is not Made.SYSTEM:
             continue
         installed = installed_program(tool)
-        command_lines = installed.command_lines(plan, tool, INTERFACE).values()
-        programs = (*(argv[0] for argv in command_lines), *installed.needs)
-        packages = {SETPRIV: "util-linux"} | dict.fromkeys(programs, installed.package)
-        packages |= installed.extra_programs(tool)
+        packages = {SETPRIV: "util-linux"}
+        plain = [host for host in tool.parties if not plan.host(host).image]
+        for host in plain:
+            packages |= required_programs(plan, tool, host)
         for program, package in packages.items():
             if find(program) is None:
                 missing = f"{tool.name} (tool: system) requires {program}, which is not installed"
                 raise HostError(missing, _install_hint(program, package))
-        if installed.version and (lacking := installed.lacks(tool, _output_of(installed.version))):
+        if set(plain).isdisjoint(tool.hosts):
+            _check_libraries(tool)
+        elif installed.version and (lacking := installed.lacks(tool, _output_of(installed.version))):
             raise HostError(f"{tool.name} (tool: system) cannot run: {lacking}", "set tool: native")
+
+
+def required_programs(plan: Plan, tool: PlanTool, host: str) -> dict[str, str]:
+    """Return the programs that an installed tool runs on one of its hosts, each with its package."""
+    installed = installed_program(tool)
+    programs: dict[str, str] = {}
+    for role, argv in installed.command_lines(plan, tool, INTERFACE).items():
+        is_server = role is ProgramRole.SERVER
+        if host not in (tool.helpers if is_server else tool.hosts):
+            continue
+        if not installed.is_script:
+            programs[argv[0]] = installed.package
+        if not is_server:
+            programs |= dict.fromkeys(installed.needs, installed.package)
+        programs |= installed.extra_programs(plan, tool, role)
+    return programs
+
+
+def _check_libraries(tool: PlanTool) -> None:
+    installed = installed_program(tool)
+    for library in installed.libraries:
+        try:
+            ctypes.CDLL(library)
+        except OSError:
+            missing = f"{tool.name} (tool: system) requires {library} on this host, even with an image"
+            raise HostError(missing, _install_hint(library, installed.package)) from None
 
 
 def _output_of(argv: tuple[str, ...]) -> str:

@@ -13,11 +13,14 @@ import subprocess
 import termios
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
+from typing import NamedTuple
 
 from multicast_harness._internal.engine.netns.hosts.commands import find_tool
 from multicast_harness._internal.engine.netns.linux.error_hints import hint_for_errno
 from multicast_harness._internal.engine.netns.linux.tools import PATH
+from multicast_harness._internal.engine.node_programs import isolation
 from multicast_harness._internal.errors import HostError, HostRefusedError
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.net.sockets.system_calls import pidfd_open, pidfd_send_signal
@@ -33,6 +36,13 @@ Line = Callable[[str, bool], None]
 The arguments are the line without its line feed, and a flag that is true if the line came from standard
 error.
 """
+
+
+class SandboxAccess(NamedTuple):
+    """The mount namespace of a sandbox. If ``joins_itself`` is true, the program starts outside it."""
+
+    namespace: int
+    joins_itself: bool
 
 
 def find(program: str) -> str | None:
@@ -106,6 +116,7 @@ class ToolProcess:
         terminal: bool = False,
         own_group: bool = False,
         has_input: bool = False,
+        sandbox: SandboxAccess | None = None,
     ) -> None:
         self._loop = loop
         self._on_end = on_end
@@ -113,7 +124,9 @@ class ToolProcess:
         reader, writer = _terminal() if terminal else os.pipe()
         error_reader, error_writer = os.pipe()
         try:
-            self._process = _launch(argv, writer, error_writer, own_group=own_group, has_input=has_input)
+            self._process = _launch(
+                argv, writer, error_writer, sandbox, own_group=own_group, has_input=has_input
+            )
         except HostError:
             os.close(reader)
             os.close(error_reader)
@@ -195,18 +208,39 @@ def _descendants(ancestor: int) -> list[int]:
     return found
 
 
-def _launch(
-    argv: Sequence[str], output: int, errors: int, *, own_group: bool, has_input: bool
-) -> subprocess.Popen[bytes]:
+def _host_command(argv: Sequence[str]) -> tuple[str, ...]:
+    """Return the command that runs one of this host's programs until the lab exits."""
     paths = [find(name) for name in (SETPRIV, argv[0])]
     for name, path in zip((SETPRIV, argv[0]), paths, strict=True):
         if path is None:
             raise HostError(f"{name} is not installed", f"install {name}")
     setpriv, program = (path or "" for path in paths)
+    return (setpriv, "--pdeathsig", "KILL", program, *argv[1:])
+
+
+def _launch(
+    argv: Sequence[str],
+    output: int,
+    errors: int,
+    sandbox: SandboxAccess | None,
+    *,
+    own_group: bool,
+    has_input: bool,
+) -> subprocess.Popen[bytes]:
+    environment = {"PATH": PATH, "LC_ALL": "C"}
+    join, inherited = None, []
+    if sandbox is not None and sandbox.joins_itself:
+        environment[isolation.SANDBOX_VARIABLE] = str(sandbox.namespace)
+        inherited.append(sandbox.namespace)
+    elif sandbox is not None:
+        environment["PATH"] = isolation.TOOL_PATH
+        join = partial(isolation.join_sandbox, sandbox.namespace)
     try:
-        return subprocess.Popen(  # noqa: S603  known programs by their full paths, without a shell
-            (setpriv, "--pdeathsig", "KILL", program, *argv[1:]),
-            env={"PATH": PATH, "LC_ALL": "C"},
+        return subprocess.Popen(  # noqa: S603  known programs, without a shell
+            argv if join else _host_command(argv),
+            env=environment,
+            pass_fds=inherited,
+            preexec_fn=join,  # noqa: PLW1509  a lab has one thread
             bufsize=0,
             stdin=subprocess.PIPE if has_input else subprocess.DEVNULL,
             stdout=output,

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import socket
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, suppress
 from dataclasses import replace
 from functools import partial
@@ -65,6 +65,7 @@ _AFTER_STEPS_S = 1e-6
 
 A program must start after its host has booted, and be killed only once its host's links are down.
 """
+_BEFORE_STARTS = frozenset({ActionKind.BOOT, ActionKind.INSTALL})
 
 Part = BuiltinProbe | InstalledProbe
 _CLOCK_MONOTONIC_COARSE = 6  # linux/time.h; the resolution of this clock is one tick
@@ -78,7 +79,17 @@ class Probes:
     No socket or process is created until ``open`` is called, and ``close`` is safe to call in any state.
     """
 
-    def __init__(self, plan: Plan, loop: Loop, clock: Clock, emit: Emit, devices: Devices) -> None:
+    def __init__(
+        self,
+        plan: Plan,
+        loop: Loop,
+        clock: Clock,
+        emit: Emit,
+        devices: Devices,
+        sandbox_of: Callable[[str], int],
+    ) -> None:
+        """Initialise the tools. ``sandbox_of`` returns the mount namespace of a host's sandbox."""
+        self._sandbox_of = sandbox_of
         self._plan = plan
         self._loop = loop
         self._clock = clock
@@ -110,8 +121,15 @@ class Probes:
                 self._parts.append((hosted, self._part(tool, hosted, records)))
         outages = find_outages(self._plan.actions)
         for hosted, part in self._parts:
+            if isinstance(part, InstalledProbe) and part.sandbox is not None:
+                part.sandbox()  # creating it at the start would delay the lab
             has_stopped = any(outage.from_s < hosted.start_s for outage in outages.get(hosted.host, ()))
-            if isinstance(part, InstalledProbe) and hosted.role is ProgramRole.SERVER and not has_stopped:
+            has_other_image = (
+                self._plan.host_at(hosted.host, hosted.start_s).image != self._plan.host(hosted.host).image
+            )
+            if has_stopped or has_other_image:
+                continue
+            if isinstance(part, InstalledProbe) and hosted.role is ProgramRole.SERVER:
                 part.start()
                 self._loop.wait_for(part.is_bound, _BIND_TIMEOUT_S, part.unbound)
 
@@ -136,7 +154,10 @@ class Probes:
             return BuiltinProbe(hosted, address, account, self._loop, self._clock, devices)
         with devices.enter_host(hosted.host):
             argv = scheduled_command_line(self._plan, tool, hosted)
-        return InstalledProbe(hosted, argv, account, self._loop, self._clock, devices, self._emit)
+        probe = InstalledProbe(hosted, argv, account, self._loop, self._clock, devices, self._emit)
+        if isinstance(tool, PlanCorosync) or self._plan.host_at(hosted.host, hosted.start_s).image:
+            probe.sandbox = partial(self._sandbox_of, hosted.host)
+        return probe
 
     def start(self) -> None:
         """Schedule the start and stop of every program. Servers start first and stop last."""
@@ -164,12 +185,12 @@ class Probes:
 
     def _schedule(self, plan: Plan, entries: list[tuple[ScheduledProgram, Part]]) -> None:
         order = list(ProgramRole)
-        boots = {action.at_s for action in plan.actions if action.kind is ActionKind.BOOT}
+        step_times = {action.at_s for action in plan.actions if action.kind in _BEFORE_STARTS}
         self._waiting.update(part for _, part in entries)
         for start_s in dict.fromkeys(hosted.start_s for hosted, _ in entries):
             parts = [(hosted, part) for hosted, part in entries if hosted.start_s == start_s]
             parts.sort(key=lambda entry: order.index(entry[0].role))
-            due_s = self._clock.real(start_s) + (_AFTER_STEPS_S if start_s in boots else 0.0)
+            due_s = self._clock.real(start_s) + (_AFTER_STEPS_S if start_s in step_times else 0.0)
             self._loop.call_at(due_s, partial(self._begin, [part for _, part in parts]))
             self._loop.call_at(due_s, partial(self.early_joins.release, start_s))
         outages, stops = find_outages(plan.actions), find_cluster_outages(plan.actions)
@@ -190,7 +211,7 @@ class Probes:
         """Apply a step to the installed programs of a host. Built-in programs follow their own schedule."""
         if action.kind is ActionKind.RELOAD_COROSYNC:
             self._loop.call_at(self._loop.now() + _RELOAD_DELAY_S, partial(self._reload, action.target))
-        elif action.files and self._plan.has_reloads:
+        elif action.files and self._plan.may_reload:
             for host in self._plan.interfaces_of(action.target):
                 self._replace_files(host.name, action.at_s)
         elif action.kind in {ActionKind.PAUSE, ActionKind.RESUME}:

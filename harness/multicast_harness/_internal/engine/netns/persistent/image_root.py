@@ -1,0 +1,96 @@
+"""Make an image the root directory of a mount namespace.
+
+The image is the lower layer of an overlay, so all nodes share one copy, and their changes stay in memory.
+Nothing is created in the image until it is the root, because its symbolic links would lead to the host.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+
+from multicast_harness._internal.net.sockets import system_calls as kernel
+
+_KERNEL_FOLDERS = (Path("/proc"), Path("/sys"), Path("/dev"))
+"""These folders are bound with their mounts, so the files that the lab has hidden stay hidden."""
+_STANDARD_FOLDERS = {"/etc": 0o755, "/run": 0o755, "/var": 0o755, "/tmp": 0o1777, "/var/tmp": 0o1777}  # noqa: S108
+_LOCKED_FLAGS = kernel.MS_NOSUID | kernel.MS_NODEV | kernel.MS_NOEXEC
+"""The flags that a user namespace cannot clear. statvfs(3) reports them with the same values."""
+
+
+def enter_image(root: Path, shared: Iterable[Path] = ()) -> tuple[Path, ...]:
+    """Replace the root directory with a writable view of an image. Raises OSError.
+
+    Return those of the host's ``shared`` paths that remain visible. A path is left out if it would hide files
+    of the image. Python cannot import further modules afterwards.
+    """
+    with cloned_mounts(_KERNEL_FOLDERS) as kernel_trees, cloned_mounts(shared) as shared_trees:
+        kernel.replace_root(_mount_overlay(root))
+        for name, mode in _STANDARD_FOLDERS.items():
+            if not os.path.lexists(name):
+                Path(name).mkdir()
+                Path(name).chmod(mode)
+        if not os.path.lexists("/var/run"):
+            Path("/var/run").symlink_to("/run")
+        visible = {path: tree for path, tree in shared_trees.items() if not _has_entries(path)}
+        attach_all(kernel_trees)
+        attach_all(visible)
+    return tuple(path.resolve() for path in visible)
+
+
+@contextmanager
+def cloned_mounts(paths: Iterable[Path]) -> Iterator[dict[Path, int]]:
+    """Yield an unattached bind mount of each path that exists, for ``attach_all``."""
+    with ExitStack() as stack:
+        trees = {}
+        for path in filter(Path.exists, paths):
+            trees[path] = kernel.clone_mounts(str(path))
+            stack.callback(os.close, trees[path])
+        yield trees
+
+
+def attach_all(trees: Mapping[Path, int]) -> None:
+    """Attach bind mounts at their paths, and create the mount points if necessary."""
+    for path, tree in trees.items():
+        if any(parent in trees for parent in path.parents):
+            continue  # the parent's mount contains it
+        target = Path(os.path.realpath(path))
+        if os.path.isdir(tree):  # noqa: PTH112  a descriptor
+            target.mkdir(parents=True, exist_ok=True)
+        elif not target.exists():
+            target.parent.mkdir(parents=True, exist_ok=True)
+            target.touch()
+        kernel.attach_mounts(tree, str(target))
+
+
+def make_read_only(folder: Path) -> None:
+    """Protect a folder from changes in this mount namespace."""
+    flags = kernel.MS_BIND | kernel.MS_REMOUNT | kernel.MS_RDONLY | os.statvfs(folder).f_flag & _LOCKED_FLAGS
+    kernel.mount(str(folder), str(folder), None, kernel.MS_BIND)
+    kernel.mount(None, str(folder), None, flags)
+
+
+def _has_entries(path: Path) -> bool:
+    return path.is_dir() and any(path.iterdir())
+
+
+def _mount_overlay(root: Path) -> str:
+    """Mount an overlay of an image, and return its mount point."""
+    os.chdir(root)  # a path in the options could contain a comma or a colon
+    kernel.mount("tmpfs", "/run", "tmpfs")  # any folder will do, because the old root is unmounted
+    for name in ("upper", "work", "root"):
+        Path("/run", name).mkdir()
+    options = "lowerdir=.,upperdir=/run/upper,workdir=/run/work"
+    if Path("/proc/self/uid_map").read_bytes().split() != [b"0", b"0", b"4294967295"]:
+        options += ",userxattr"  # a user namespace cannot set the attributes that overlayfs uses by default
+    try:
+        # Without nodev, a device file in the image would give access to the host's watchdog or clock.
+        kernel.mount("overlay", "/run/root", "overlay", kernel.MS_NODEV, options)
+    except OSError as error:
+        problem = f"cannot mount an overlay of the image ({error.strerror})"
+        raise OSError(
+            error.errno, f"{problem}; without root, this needs Linux 5.11 or virtual time"
+        ) from error
+    return "/run/root"

@@ -1,0 +1,112 @@
+"""Prepare the images of a plan before its lab starts, and check that they contain the plan's programs."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import replace
+from itertools import product
+from pathlib import Path, PurePosixPath
+
+from multicast_harness._internal.engine.images.prepared import PreparedImage
+from multicast_harness._internal.engine.runner.events import Listener, PhaseEntered
+from multicast_harness._internal.errors import Problem, ScenarioError
+from multicast_harness._internal.plan.types.images import PlanImage
+from multicast_harness._internal.plan.types.implementations import Made
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.types.programs import PlanProgram
+
+_MAX_LINKS = 40
+"""The number of symbolic links that Linux follows in one path (path_resolution(7))."""
+
+
+def prepare_images(
+    plan: Plan, images: Iterable[PlanImage], on_progress: Callable[[str], None] = lambda _: None
+) -> tuple[Plan, dict[str, PreparedImage]]:
+    """Return the plan with the digests of some of its images, and those images by name.
+
+    Raises ImageError or HostError if an image cannot be prepared, and ScenarioError if it lacks a program.
+    """
+    prepared = {}
+    for image in images:
+        from multicast_harness._internal.engine.images.preparation import prepare  # noqa: PLC0415  most plans have no images
+
+        prepared[image.name] = prepare(image.source, plan.file.parent, on_progress)
+    if not prepared:
+        return plan, prepared
+    if problems := (*_missing_commands(plan, prepared), *_missing_tools(plan, prepared)):
+        raise ScenarioError(tuple(dict.fromkeys(problems)))
+    digests = {name: image.digest for name, image in prepared.items()}
+    recorded = tuple(replace(image, digest=digests.get(image.name, "")) for image in plan.images)
+    return replace(plan, images=recorded), prepared
+
+
+def report_preparation(listen: Listener, key: str) -> Callable[[str], None]:
+    """Return a progress callback that reports each stage of the preparation as a phase of a run."""
+    return lambda stage: listen(PhaseEntered(key=key, phase=stage, real_s=0.0))
+
+
+def _missing_commands(plan: Plan, prepared: Mapping[str, PreparedImage]) -> Iterator[Problem]:
+    """Yield an error for each program that no image of its host can run."""
+    for program in plan.programs:
+        if not (initial := plan.host(program.host).image):
+            continue
+        obstacles = [_describe_obstacle(program, prepared[name]) for name in plan.images_of(program.host)]
+        if all(obstacles):
+            message = f"{program.name}: the image {initial} {obstacles[0]}"
+            yield Problem(file=plan.file, line=program.line, column=1, message=message)
+
+
+def _describe_obstacle(program: PlanProgram, image: PreparedImage) -> str:
+    """State why an image cannot run a program. Return an empty string if it may be able to."""
+    if not (argv := program.argv or image.command):
+        return 'has no command; add "run"'
+    command = argv[0]
+    if command.startswith("/") and Path(command).exists():
+        return ""  # the path may be shared with the node
+    search_path = dict((*image.environment, *program.environment))["PATH"]
+    if _has_program(image, command, image.directory if "/" in command else search_path):
+        return ""
+    return f'does not contain {command}; add it to the image, or add a script with "files" and run it with sh'
+
+
+def _missing_tools(plan: Plan, prepared: Mapping[str, PreparedImage]) -> Iterator[Problem]:
+    """Yield an error for each program of an installed tool that is missing in an image of its host."""
+    from multicast_harness._internal.engine.netns.workloads.installed_programs import required_programs  # noqa: PLC0415  needs Linux
+    from multicast_harness._internal.engine.node_programs.isolation import TOOL_PATH  # noqa: PLC0415
+
+    installed = [tool for tool in plan.tools if tool.made is Made.SYSTEM]
+    for tool, image in product(installed, plan.used_images):
+        programs: dict[str, str] = {}
+        for host in tool.parties:
+            if image.name in plan.images_of(host):
+                programs |= required_programs(plan, tool, host)
+        for program, package in programs.items():
+            if not _has_program(prepared[image.name], program, TOOL_PATH):
+                remedy = f"add the package {package}" if package else "set tool: native"
+                message = (
+                    f"the image {image.name} does not contain {program}, which {tool.name} needs; {remedy}"
+                )
+                yield Problem(file=plan.file, line=image.line, column=1, message=message)
+
+
+def _has_program(image: PreparedImage, command: str, search_path: str) -> bool:
+    candidates = (PurePosixPath(image.directory, folder, command) for folder in search_path.split(":"))
+    return any(_is_file(image.root, path) for path in candidates)
+
+
+def _is_file(root: Path, path: PurePosixPath) -> bool:
+    """Return whether a path is a file in an image, whose symbolic links are relative to ``root``."""
+    current, remaining, links = root, list(path.parts), 0
+    while remaining and links <= _MAX_LINKS:
+        part = remaining.pop(0)
+        if part.startswith("/"):
+            current = root
+        elif part == "..":
+            current = root if current == root else current.parent
+        elif os.path.islink(current / part):  # noqa: PTH114  must not raise
+            remaining[:0] = (current / part).readlink().parts
+            links += 1
+        else:
+            current /= part
+    return not remaining and os.path.isfile(current)  # noqa: PTH113  must not raise
