@@ -5,7 +5,6 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-
 from multicast_harness._internal.engine.images import cache
 
 

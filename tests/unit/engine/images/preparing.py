@@ -4,7 +4,6 @@ from collections.abc import Mapping
 from pathlib import Path
 
 import pytest
-
 from multicast_harness._internal.engine.images import cache, preparation
 from multicast_harness._internal.engine.images.prepared import PreparedImage
 from multicast_harness._internal.errors import ImageError

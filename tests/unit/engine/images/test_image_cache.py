@@ -11,12 +11,12 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-
 from multicast_harness._internal import cli
 from multicast_harness._internal.engine.images import cache, limits, workspace
 from multicast_harness._internal.engine.locks import try_lock
 from multicast_harness._internal.errors import ExitCode, HostError
 from multicast_harness._internal.image_sources import parse_source
+
 from tests.unit.engine.images.preparing import cached_files, prepare, rejection, write_folder
 
 FILES = {"bin/app": b"first"}

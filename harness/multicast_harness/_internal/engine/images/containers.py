@@ -8,12 +8,8 @@ from __future__ import annotations
 
 import hashlib
 import json
-import lzma
 import os
 import re
-import tarfile
-import zlib
-from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -28,17 +24,6 @@ LAYOUT_FILE = "oci-layout"
 _MIN_UMOCI = (0, 4, 7)
 """In older versions, a layer can write outside the image (CVE-2021-29136)."""
 _REGISTRY_TIMEOUT = "--command-timeout=60s"
-
-
-def unpack_archive(archive: Path, workspace: Workspace) -> PreparedImage:
-    """Unpack an archive from ``docker save`` or in OCI format."""
-    transport = _archive_transport(archive)
-    return _unpack_local(transport, archive, workspace)
-
-
-def unpack_layout(layout: Path, workspace: Workspace) -> PreparedImage:
-    """Unpack the image in an OCI layout."""
-    return _unpack_local("oci", layout, workspace)
 
 
 def pull(reference: str, workspace: Workspace) -> PreparedImage:
@@ -56,7 +41,8 @@ def pull(reference: str, workspace: Workspace) -> PreparedImage:
     return _unpack(f"{repository}@{_digest(manifest)}", "downloading", workspace)
 
 
-def _unpack_local(transport: str, path: Path, workspace: Workspace) -> PreparedImage:
+def unpack_local(transport: str, path: Path, workspace: Workspace) -> PreparedImage:
+    """Unpack the image in a file or folder. ``transport`` is skopeo's name for its format."""
     _check_tools(workspace)
     # The tools would interpret a colon in a path as the start of a tag, so they get only relative names.
     (workspace.folder / "source").symlink_to(path)
@@ -86,31 +72,6 @@ def _unpack(name: str, activity: str, workspace: Workspace) -> PreparedImage:
     if not settings.get("Entrypoint") and not settings.get("Cmd"):
         return replace(image, command=())  # umoci substitutes a shell.
     return image
-
-
-def _archive_transport(archive: Path) -> str:
-    """Return skopeo's name for the format of an archive. Raises ImageError if it is damaged or too large."""
-    names = set()
-
-    def member_sizes(members: tarfile.TarFile) -> Iterator[int]:
-        for member in members:
-            names.add(member.name.removeprefix("./"))
-            yield member.size
-
-    try:
-        with tarfile.open(archive) as members:
-            limits.check_size(member_sizes(members))
-    except (tarfile.TarError, EOFError, zlib.error, lzma.LZMAError) as error:
-        raise ImageError("the file is truncated or is not a tar archive; save the image again") from error
-    # Since version 25, Docker writes both formats into one archive.
-    if "manifest.json" in names:
-        return "docker-archive"
-    if LAYOUT_FILE in names:
-        return "oci-archive"
-    raise ImageError(
-        "the archive has no manifest, so it is truncated or is not a container image; create it with "
-        'docker save, or extract a root file system and specify it as a "folder"'
-    )
 
 
 def _skopeo(workspace: Workspace) -> tuple[str, str]:

@@ -7,7 +7,15 @@ from itertools import tee
 from pathlib import Path
 from typing import assert_never
 
-from multicast_harness._internal.engine.images import cache, containers, debian, folders, limits, trees
+from multicast_harness._internal.engine.images import (
+    archives,
+    cache,
+    containers,
+    debian,
+    folders,
+    limits,
+    trees,
+)
 from multicast_harness._internal.engine.images.prepared import PreparedImage
 from multicast_harness._internal.engine.images.workspace import ProgressCallback, Workspace
 from multicast_harness._internal.errors import ImageError
@@ -65,11 +73,11 @@ def _create(source: ImageSource, workspace: Workspace) -> PreparedImage:
         case SourceKind.REGISTRY:
             return containers.pull(source.location, workspace)
         case SourceKind.ARCHIVE:
-            return containers.unpack_archive(Path(source.location), workspace)
+            return archives.unpack_archive(Path(source.location), workspace)
         case SourceKind.FOLDER:
             folder = Path(source.location)
             if (folder / containers.LAYOUT_FILE).is_file():
-                return containers.unpack_layout(folder, workspace)
+                return containers.unpack_local("oci", folder, workspace)
             return folders.copy_folder(folder, workspace)
         case _:
             assert_never(source.kind)

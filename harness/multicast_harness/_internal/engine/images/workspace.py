@@ -103,10 +103,11 @@ def _tool_error(tool: str, messages: str) -> Exception:
         if os.strerror(code).lower() in messages.lower():
             return OSError(code, os.strerror(code))
     lines = messages.strip().splitlines()
-    # apt and mmdebstrap mark their errors, and skopeo puts a time stamp before its quoted message.
-    errors = [line for line in lines if line.startswith("E: ")] or lines
+    # apt and mmdebstrap mark their errors, one of which only repeats a long command line.
+    errors = [line for line in lines if line.startswith("E: ") and "apt-get --yes" not in line] or lines
     quoted = []
     for line in errors[-_LAST_LINES:]:
+        # skopeo puts a time stamp before its quoted message.
         _, is_skopeo, message = line.partition(' level=fatal msg="')
         text = message.removesuffix('"').replace('\\"', '"') if is_skopeo else line
         quoted.append(replace_unprintable(_URL_SECRET.sub(HIDDEN, text.strip())))
