@@ -94,7 +94,6 @@ def _arguments(plan: Plan, tool: PlanCorosync, hosted: ScheduledProgram) -> tupl
     quorums = [tool.on(name).quorum for name in tool.hosts]
     files = node_files(plan, tool, hosted.host, hosted.start_s)
     has_new_files = any(action.files for action in plan.actions)
-    has_image = bool(plan.host_at(hosted.host, hosted.start_s).image)
     settings = {
         "files": files,
         "host": hosted.host,
@@ -109,7 +108,7 @@ def _arguments(plan: Plan, tool: PlanCorosync, hosted: ScheduledProgram) -> tupl
         "has_device": has_quorum_device(files[CONFIG_FILE]),
         "polls_votes": has_new_files
         or any(quorum.device is not None or quorum.last_man_standing for quorum in quorums),
-        "may_fail": host.owner in plan.linux_hosts or has_image,
+        "may_fail": host.owner in plan.linux_hosts,
         "takes_commands": plan.may_reload,
         **_fencing_settings(plan, tool, hosted),
     }

@@ -79,7 +79,7 @@ class Settings(NamedTuple):
 
     ``peers`` maps the node ID of every other node to its address. ``ring_number`` is the ring sequence number
     that corosync finds in its state directory. ``files`` maps paths to contents. ``may_fail`` is true if the
-    scenario's files, commands or image can keep corosync from starting. ``host`` is the name in the scenario.
+    scenario's own files or commands can prevent corosync from starting. ``host`` is the name in the scenario.
     ``pacemaker`` and ``proxmox`` contain the settings of the fencing software, if the node runs it.
     ``takes_commands`` is true if the lab sends new files and reload requests to standard input.
     ``stop_after_s`` is the time from this node's start until all nodes stop.

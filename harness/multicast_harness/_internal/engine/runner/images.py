@@ -78,7 +78,7 @@ def _missing_tools(plan: Plan, prepared: Mapping[str, PreparedImage]) -> Iterato
     installed = [tool for tool in plan.tools if tool.made is Made.SYSTEM]
     for tool, image in product(installed, plan.used_images):
         programs: dict[str, str] = {}
-        for host in tool.parties:
+        for host in (*tool.parties, *tool.helpers):
             if image.name in plan.images_of(host):
                 programs |= required_programs(plan, tool, host)
         for program, package in programs.items():

@@ -36,7 +36,13 @@ from multicast_harness._internal.engine.runner.retry import (
     plan_retry,
     remark,
 )
-from multicast_harness._internal.engine.runner.session import JUDGE_PHASE, RunRequest, preload, prepare_run
+from multicast_harness._internal.engine.runner.session import (
+    JUDGE_PHASE,
+    RunRequest,
+    cache_images,
+    preload,
+    prepare_run,
+)
 from multicast_harness._internal.engine.runner.workers import Worker, check_host, lab_of
 from multicast_harness._internal.errors import HarnessError, HostError, LabError
 from multicast_harness._internal.net.sockets.termination_signals import signals_blocked
@@ -225,6 +231,12 @@ class Pool:
             job = next((job for job in together if job.key == urgent), (together or self._queue)[0])
             if not self._has_capacity(job):
                 return
+            try:
+                cache_images(job.request, self._listen, job.key)  # slow, so Ctrl-C must not be blocked
+            except HarnessError as error:
+                self._queue.remove(job)
+                self._finish(job, Outcome(plan=job.request.plan, backend=job.request.backend, error=error))
+                continue
             with signals_blocked():  # an interrupt must find each run either queued or running
                 self._queue.remove(job)
                 self._start(job)

@@ -79,7 +79,8 @@ def run_plan(request: RunRequest, listen: Listener = ignore, key: str = "") -> O
 def _run_plan(request: RunRequest, listen: Listener, key: str) -> _Run:
     backend = create(request.backend)
     try:
-        folder = prepare_run(request, backend, backend.check_host, listen, key)
+        cache_images(request, listen, key)
+        folder = prepare_run(request, backend, backend.check_host)
     except HarnessError as error:
         return Outcome(plan=request.plan, backend=request.backend, virtual=backend.virtual, error=error), ()
     try:
@@ -89,19 +90,27 @@ def _run_plan(request: RunRequest, listen: Listener, key: str) -> _Run:
         folder.release()
 
 
-def prepare_run(
-    request: RunRequest,
-    backend: Backend,
-    check_host: Callable[[], None],
-    listen: Listener = ignore,
-    key: str = "",
-) -> RunFolder:
-    """Perform the pre-run checks, prepare the images, and then create and lock the run folder.
+def cache_images(request: RunRequest, listen: Listener, key: str) -> None:
+    """Prepare the images of a run unless a pre-run check fails. Raises HarnessError."""
+    if request.plan.used_images:
+        backend = create(request.backend)
+        _check_run(request, backend, backend.check_host)
+        prepare_images(request.plan, _needed_images(request.plan, backend), report_preparation(listen, key))
+
+
+def prepare_run(request: RunRequest, backend: Backend, check_host: Callable[[], None]) -> RunFolder:
+    """Perform the pre-run checks, then create and lock the run folder.
 
     Raises ScenarioError if the backend does not support the plan, and HostError if the host lacks a
     requirement.
     """
+    _check_run(request, backend, check_host)
     plan, parent = request.plan, request.parent
+    return claim(parent, name_of(plan, request.backend) + request.suffix, origin_of(plan, parent))
+
+
+def _check_run(request: RunRequest, backend: Backend, check_host: Callable[[], None]) -> None:
+    plan = request.plan
     check_supported(plan, backend)
     if request.compare and (plan.programs or (plan.lab_only_features and request.compare_leads)):
         check_supported(plan, create(request.compare))
@@ -109,8 +118,6 @@ def prepare_run(
     check_program_files(plan)
     check_host()
     backend.check_tools(plan)
-    prepare_images(plan, _needed_images(plan, backend), report_preparation(listen, key))
-    return claim(parent, name_of(plan, request.backend) + request.suffix, origin_of(plan, parent))
 
 
 def _needed_images(plan: Plan, backend: Backend) -> tuple[PlanImage, ...]:
@@ -150,7 +157,7 @@ def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen:
     began_s = time.monotonic()
     plan = request.plan
     try:
-        # ``prepare_run`` has filled the cache, possibly in another process.
+        # ``cache_images`` has filled the cache, possibly in another process.
         plan, images = prepare_images(plan, _needed_images(plan, backend))
     except HarnessError as changed:
         return Outcome(plan=plan, backend=backend.name, folder=folder.path, error=changed), ()

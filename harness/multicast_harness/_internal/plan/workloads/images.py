@@ -48,7 +48,7 @@ def image_assumptions(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption
             assumption=assumption, condition=AssumptionCondition.PREDICTED, subjects=()
         )
     for tool in plan.tools:
-        hosts = [host for host in tool.parties if plan.images_of(host)]
+        hosts = [host for host in (*tool.parties, *tool.helpers) if plan.images_of(host)]
         if hosts and tool.made is Made.NATIVE:
             where = variant.where(("traffic", tool.name), key=True)
             reason = (

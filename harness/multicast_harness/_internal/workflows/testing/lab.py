@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import json
+import math
 import os
 import re
 import subprocess
+import sys
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
+from functools import partial
 from itertools import count
 from pathlib import Path
 from typing import TypeVar
@@ -31,6 +34,7 @@ from multicast_harness._internal.engine.common.programs import (
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.captures import parse_port, resolve_ports
 from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT, TESTS_FOLDER, claim, name_of
+from multicast_harness._internal.engine.runner.images import prepare_images
 from multicast_harness._internal.engine.runner.limit_locations import check_supported
 from multicast_harness._internal.errors import HarnessError, HostError, LabError, Problem, ScenarioError
 from multicast_harness._internal.name_matching import resolve_name
@@ -86,6 +90,7 @@ class Node:
     ) -> Program:
         """Start a program in the background. Each argument is converted to a string.
 
+        Without arguments, the command of the node's image is started.
         ``env`` adds to the environment. ``files`` maps absolute paths to contents that only this node sees,
         and ``private`` lists directories that start empty on this node. The test fails if the program exits
         when the test has not stopped it or waited for it, unless ``may_exit`` is true. Raises
@@ -144,7 +149,15 @@ class Node:
             )
         return subprocess.CompletedProcess(list(request.argv), status, stdout, stderr)
 
+    @property
+    def _image(self) -> str:
+        return self._session.plan.host_at(self.name, math.inf).image
+
     def _request(self, argv: tuple[object, ...], env: Mapping[str, str] | None) -> StartProgram:
+        if not argv and self._image:
+            argv = self._session.images[self._image].command
+            if not argv:
+                raise TypeError(f"the image {self._image} has no command; pass the program and its arguments")
         if not argv or any(isinstance(argument, list | tuple) for argument in argv):
             raise TypeError('pass the program and each argument separately, as in start("sleep", "5")')
         words = tuple(
@@ -159,10 +172,11 @@ class Node:
     def _launch(self, request: StartProgram) -> Program:
         __tracebackhide__ = True
         session = self._session
-        named = variables_named_by(
-            request.argv, request.files.values(), session.settings.directory, session.withheld
-        )
-        request = replace(request, environment={**named, **request.environment})
+        if not self._image:
+            named = variables_named_by(
+                request.argv, request.files.values(), session.settings.directory, session.withheld
+            )
+            request = replace(request, environment={**named, **request.environment})
         session.request(request)
         self._requests[request.program] = request
         return Program(session, session.programs.latest(request.program, self.name))
@@ -331,6 +345,8 @@ def open_lab(  # noqa: PLR0913  independent options
     check_supported(plan, chosen)
     chosen.check_host()
     chosen.check_tools(plan)
+    # A later step can install any of the images.
+    plan, images = prepare_images(plan, plan.images, partial(print, file=sys.stderr))
     parent = Path(folder).absolute() / TESTS_FOLDER
     paths = (shared,) if isinstance(shared, str) else shared
     is_fixed = (environment or variant.scenario.environment) == "fixed"
@@ -338,7 +354,14 @@ def open_lab(  # noqa: PLR0913  independent options
     run_folder = claim(parent, name or name_of(plan, chosen.name))
     settings = replace(settings, output_limit=output_limit)
     session = Session(
-        live, plan, chosen, run_folder, settings, allow_host_control=allow_host_control, captures=captures
+        live,
+        plan,
+        chosen,
+        run_folder,
+        settings,
+        allow_host_control=allow_host_control,
+        captures=captures,
+        images=images,
     )
     lab = Lab(session, variant)
     with closing(session), _storing_result(lab, session):

@@ -6,7 +6,7 @@ import math
 import threading
 import time
 import warnings
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
 
@@ -28,6 +28,7 @@ from multicast_harness._internal.engine.common.programs import (
     TimeStalledError,
     withheld_variables,
 )
+from multicast_harness._internal.engine.images.prepared import PreparedImage
 from multicast_harness._internal.engine.runner import plan_file
 from multicast_harness._internal.engine.runner.events import ignore
 from multicast_harness._internal.engine.runner.folder import RunFolder
@@ -57,6 +58,7 @@ class Session:
         *,
         allow_host_control: bool = False,
         captures: tuple[tuple[str, str], ...] = (),
+        images: Mapping[str, PreparedImage] | None = None,
     ) -> None:
         from multicast_harness._internal.engine.runner.lockstep import connect  # noqa: PLC0415  needs Linux
 
@@ -66,6 +68,7 @@ class Session:
         self.backend = backend
         self.folder = folder
         self.settings = settings
+        self.images = images or {}
         self.programs = ProgramLog()
         self.at_s = 0.0
         """The lab's time at its last reply."""
@@ -106,6 +109,7 @@ class Session:
                 folder=folder.path,
                 captures=captures,
                 programs=settings,
+                images=self.images,
                 allow_host_control=allow_host_control,
             )
             self._connection = connect(backend, plan, options, self._record)
@@ -198,7 +202,7 @@ class Session:
         with self._exclusive():
             at_s = math.ceil(self.now() * 1000) / 1000  # the precision of the timeline
             scenario = self._scenario.with_steps(steps, at_s, self.plan)
-            plan = replace(scenario.plan(), speed=1.0, seed=self._built.seed)
+            plan = replace(scenario.plan(), speed=1.0, seed=self._built.seed, images=self._built.images)
             check_live_plan(
                 self._built, plan, "open the lab with delays=True", virtual_time=is_cpu_bound(self.backend)
             )

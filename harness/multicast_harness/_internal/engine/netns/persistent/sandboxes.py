@@ -84,8 +84,8 @@ class Sandboxes:
                 sandboxes._cluster_nodes.update(plan.host(name).owner for name in tool.hosts)
         for host in plan.hosts:
             sandboxes.write_files(host.owner, host.files)
-            if host.image:
-                sandboxes.install(host.owner, host.image)
+            if plan.used_images and (image := plan.host_at(host.name, 0.0).image):
+                sandboxes.install(host.owner, image)
         return sandboxes
 
     def install(self, device: str, image: str) -> None:

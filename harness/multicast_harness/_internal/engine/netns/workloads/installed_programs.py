@@ -9,7 +9,7 @@ import ctypes
 import subprocess
 
 from multicast_harness._internal.engine.common.host_programs import ProgramRole, ScheduledProgram
-from multicast_harness._internal.engine.common.probe_programs import installed_program
+from multicast_harness._internal.engine.common.probe_programs import KINDS, installed_program
 from multicast_harness._internal.engine.netns.linux.interfaces import interface_of
 from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE
 from multicast_harness._internal.engine.netns.workloads.probe_process import SETPRIV, find
@@ -28,7 +28,7 @@ def check_tools(plan: Plan) -> None:
             continue
         installed = installed_program(tool)
         packages = {SETPRIV: "util-linux"}
-        plain = [host for host in tool.parties if not plan.host(host).image]
+        plain = [host for host in (*tool.parties, *tool.helpers) if not plan.host(host).image]
         for host in plain:
             packages |= required_programs(plan, tool, host)
         for program, package in packages.items():
@@ -44,10 +44,11 @@ def check_tools(plan: Plan) -> None:
 def required_programs(plan: Plan, tool: PlanTool, host: str) -> dict[str, str]:
     """Return the programs that an installed tool runs on one of its hosts, each with its package."""
     installed = installed_program(tool)
+    servers = [server.host for server in KINDS[type(tool)].servers(plan, tool, True)]
     programs: dict[str, str] = {}
     for role, argv in installed.command_lines(plan, tool, INTERFACE).items():
         is_server = role is ProgramRole.SERVER
-        if host not in (tool.helpers if is_server else tool.hosts):
+        if host not in (servers if is_server else tool.hosts):
             continue
         if not installed.is_script:
             programs[argv[0]] = installed.package
