@@ -1,0 +1,82 @@
+"""Planning of images and install steps."""
+
+from pathlib import Path
+
+import pytest
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.engine.netns.network.limits import refusals
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.types.conditional import AssumptionCondition
+
+SCENARIO = """\
+scenario: Images
+source: a test
+images:
+  old: {debian: bookworm, packages: corosync}
+  new: {folder: new}
+  unused: {archive: app.tar}
+network:
+  switches: {sw1: {profile: class-d}}
+  nodes:
+    n: {count: 3, on: sw1, image: old}
+    plain: {on: sw1}
+traffic: {ring: {corosync: all, transport: knet, tool: system}}
+timeline: [{at: 5s, install: {node: n2, image: new}}]
+"""
+
+
+def plan_of(text):
+    (plan,) = build_all(Path("a.scenario.yaml"), text=text)
+    return plan
+
+
+def test_install_changes_the_image_of_one_node():
+    plan = plan_of(SCENARIO)
+    assert [plan.host_at("n2", at_s).image for at_s in (4, 5)] == ["old", "new"]
+    assert [plan.images_of(name) for name in ("n1", "n2", "plain")] == [("old",), ("old", "new"), ()]
+    assert [image.name for image in plan.used_images] == ["old", "new"]
+    assert not plan.linux_hosts
+
+
+def test_variant_overrides_the_source_of_an_image():
+    plan = plan_of(SCENARIO + "variants: {newer: {images: {old: {debian: trixie}}}}")
+    assert str(plan.images[0].source) == "debian:trixie,corosync"
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "line"),
+    [
+        ("{folder: new}", "{}", 5),
+        ("{folder: new}", "{folder: new, archive: a.tar}", 5),
+        ("{folder: new}", "{folder: new, packages: [a]}", 5),
+        ("image: old", "image: 'redis:7'", 10),
+        ("image: new", "image: newer", 13),
+        ("node: n2", "node: sw1", 13),
+        ("timeline:", "programs: {app: {on: plain}}\ntimeline:", 13),
+    ],
+)
+def test_invalid_entry_gives_one_error_at_its_line(old, new, line):
+    with pytest.raises(ScenarioError) as caught:
+        plan_of(SCENARIO.replace(old, new))
+    assert [problem.line for problem in caught.value.problems] == [line]
+
+
+def test_prediction_lists_each_used_image_as_an_assumption():
+    plan = plan_of(SCENARIO)
+    found = [item for item in plan.conditional_assumptions if item.assumption.code is AssumptionCode.IMAGE]
+    assert [item.condition for item in found] == [AssumptionCondition.PREDICTED] * 2
+    assert AssumptionCode.IMAGE not in {assumption.code for assumption in plan.assumptions}
+
+
+def test_built_in_tool_on_a_node_with_an_image_is_an_assumption():
+    plan = plan_of(SCENARIO.replace(", tool: system", ""))
+    assert AssumptionCode.IMAGE in {assumption.code for assumption in plan.assumptions}
+
+
+@pytest.mark.parametrize(("kind", "is_rejected"), [("pacemaker", True), ("proxmox", False)])
+def test_lab_rejects_only_pacemaker_with_an_image(kind, is_rejected):
+    plan = plan_of(
+        SCENARIO.replace("tool: system", f"tool: system, fencing: {{policy: {kind}, tool: system}}")
+    )
+    assert bool(refusals(plan, virtual_time=True)) is is_rejected
