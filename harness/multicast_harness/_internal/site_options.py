@@ -13,6 +13,7 @@ FLAGS = {
     "fencing": "--fencing",
     "flows": "--flow",
     "ignore_needs": "--ignore-need",
+    "image": "--image",
 }
 """The command-line flag of each option. The keys are also the parameter names of the Python API."""
 PLATFORM_PROFILES = {
@@ -46,6 +47,7 @@ class SiteOptions:
 
     ``vlan`` is the cluster's VLAN. ``profile`` lists measured profiles as ``[SWITCH=]FILE``. ``fencing`` is a
     policy or ``NO_FENCING``. ``flows`` adds needs, and ``ignore_needs`` names the needs to leave out.
+    ``image`` is the source of the image from which labs run corosync, with an absolute path.
     """
 
     platform: str = ""
@@ -54,6 +56,7 @@ class SiteOptions:
     fencing: str | None = None
     flows: tuple[str, ...] = ()
     ignore_needs: tuple[str, ...] = ()
+    image: str = ""
 
     @property
     def specified(self) -> list[str]:

@@ -88,11 +88,13 @@ RULES: dict[str, tuple[Callable[[Subcommand], bool], dict[str, str]]] = {
             "report": "its result is an HTML page",
             "watch": "it is interactive",
             "up": "mcast ps --json describes the lab",
-        },
+        }
+        | dict.fromkeys(("image prepare", "image remove"), "mcast image list --json describes the cache"),
     ),
     "--quiet": (
         lambda command: reads_site(command) or command.uses(r"\bProgressLine\("),
-        {"kernel list": "only kernel build, in the same module, shows progress"},
+        {"kernel list": "only kernel build, in the same module, shows progress"}
+        | dict.fromkeys(("image list", "image remove"), "only image prepare shows progress"),
     ),
     "--all": (has_assumptions, {"watch": "it is interactive"}),
     "--strict": (
@@ -120,6 +122,7 @@ DECLARATIONS = {
     "--output": common.output_option,
 }
 OTHER_MEANINGS = {
+    ("image remove", "--all"): "it selects all images",
     ("down", "--all"): "it selects all labs",
     ("what-if", "--all"): "it also lifts the limit on combinations, which --all-assumptions does not",
     ("platforms", "--markdown"): "it is the released spelling of --print-markdown",

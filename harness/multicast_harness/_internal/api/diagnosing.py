@@ -29,6 +29,7 @@ def diagnose_case(  # noqa: PLR0913  one parameter for each option
     profile: Iterable[FilePath] | FilePath = (),
     fencing: str | None = None,
     ignore_needs: Iterable[str] | str = (),
+    image: str = "",
     on_progress: Callable[[str], None] = lambda _: None,
     on_preliminary: Callable[[Case], None] = lambda _: None,
 ) -> Case:
@@ -39,6 +40,7 @@ def diagnose_case(  # noqa: PLR0913  one parameter for each option
     ``ignore_needs`` are site options. ``within_s`` limits the processor time for the predictions, and 0 skips
     the model. If ``lab`` is true and the model verifies no fix, the site is restored in a replica.
     ``lab_within_s`` limits the experiments on it, by default to 300 s in virtual time and 1,200 s otherwise.
+    ``image`` is the source of an image from which the labs run corosync, in the syntax of ``--image``.
 
     ``on_progress`` receives a description of the current activity. ``on_preliminary`` receives the result of
     the rules and the model before the first lab starts. Raises HarnessError if an option is invalid, or a
@@ -51,12 +53,22 @@ def diagnose_case(  # noqa: PLR0913  one parameter for each option
     needs = [flow for flow in all_flows if flow.strip().lower().startswith(_NEED_PREFIXES)]
     multicast = tuple(parse_flow(flow) for flow in all_flows if flow not in needs)
     options = parse_site_options(
-        platform=platform, vlan=vlan, profile=profile, fencing=fencing, flows=needs, ignore_needs=ignore_needs
+        platform=platform,
+        vlan=vlan,
+        profile=profile,
+        fencing=fencing,
+        flows=needs,
+        ignore_needs=ignore_needs,
+        image=image,
     )
     site = load_site(as_strings(files), options, skip_damaged=True)
     if options.profile:
         site.measured = assign_profiles(options.profile, site.switches)
     site = replace(site, flows=multicast)
+    if image and lab:
+        from multicast_harness._internal.workflows.replica.lab_corosync import LabCorosync  # noqa: PLC0415  Most cases need no replica.
+
+        LabCorosync.of(site).prepare_image(on_progress)  # A later error would only be noted in the report.
     return diagnose_site(
         site,
         within_s=within_s,

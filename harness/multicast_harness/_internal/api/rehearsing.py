@@ -43,6 +43,8 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     fencing: str | None = None,
     flows: Sequence[str] = (),
     ignore_needs: Sequence[str] = (),
+    image: str = "",
+    allow_programs: bool = False,
     accept: Sequence[str] = (),
     accept_loss: Sequence[str] = (),
     accept_degraded: bool = False,
@@ -65,6 +67,9 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     predicted. ``lab_within_s`` limits the time for all labs. The other parameters are those of
     ``check_change``.
 
+    ``image`` is the source of an image from which the labs run corosync, in the syntax of ``--image``. The
+    image that a written fix specifies runs only if ``allow_programs`` is true.
+
     ``on_preliminary`` receives the prediction before the first lab starts. If the lab is unavailable, fails
     or is interrupted, ``on_incomplete`` receives the result so far before the exception is raised.
 
@@ -76,9 +81,20 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
             raise ArgumentError(parameter, f"{path} does not exist")
     before, planned = Path(old), None if new is None else Path(new)
     given = parse_site_options(
-        platform=platform, profile=profile, fencing=fencing, flows=flows, ignore_needs=ignore_needs
+        platform=platform,
+        profile=profile,
+        fencing=fencing,
+        flows=flows,
+        ignore_needs=ignore_needs,
+        image=image,
     )
     site_options, notes = complete_options(given, before, planned)
+    if lab and site_options.image != given.image and not allow_programs:
+        message = (
+            f"the fix runs corosync from the image {site_options.image!r}, with your permissions; if you "
+            "trust the image, add --allow-programs or allow_programs=True"
+        )
+        raise ArgumentError("new", message)
     options = need_options(site_options, require_healthy=True)
     options = replace(options, checks_order=False, tolerates_restarts=True)
     intended = tuple(map(IntendedLoss.parse, as_strings(accept_loss)))

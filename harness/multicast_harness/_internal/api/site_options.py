@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterable
+from dataclasses import replace
+from pathlib import Path
 
 from multicast_harness._internal.api.scenarios import FilePath
 from multicast_harness._internal.errors import ArgumentError
+from multicast_harness._internal.image_sources import SourceKind, parse_source
 from multicast_harness._internal.plan.types.fencing import FencingKind
 from multicast_harness._internal.scenario.source import closest
 from multicast_harness._internal.site_options import NO_FENCING, SiteOptions, resolve_platform
@@ -22,8 +25,9 @@ def parse_site_options(
     fencing: str | None = None,
     flows: Iterable[str] | str = (),
     ignore_needs: Iterable[str] | str = (),
+    image: str | None = "",
 ) -> SiteOptions:
-    """Return the site options. Raises ArgumentError for an unknown platform or fencing policy."""
+    """Return the site options. Raises ArgumentError for an invalid platform, fencing policy or image."""
     platform = platform and resolve_platform(platform, platform_names())
     if platform and platform not in platform_names():
         raise ArgumentError("platform", f"unknown platform {platform!r}{closest(platform, platform_names())}")
@@ -37,7 +41,19 @@ def parse_site_options(
         fencing=fencing,
         flows=tuple(as_strings(flows)),
         ignore_needs=tuple(as_strings(ignore_needs)),
+        image=_complete_image(image) if image else "",
     )
+
+
+def _complete_image(text: str) -> str:
+    """Return the source of an image with an absolute path, or with the default packages."""
+    try:
+        source = parse_source(text)
+    except ValueError as error:
+        raise ArgumentError("image", str(error)) from error
+    if source.kind is SourceKind.DEBIAN and not source.packages:
+        source = replace(source, packages=("corosync", "corosync-qdevice"))
+    return str(source.resolve(Path()))
 
 
 def platform_names() -> list[str]:

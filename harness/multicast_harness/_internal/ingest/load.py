@@ -268,8 +268,17 @@ class Site:
     @cached_property
     def corosync_versions(self) -> set[int]:
         """The major versions of corosync that the command output shows."""
+        return {fact.major for fact in self._corosync_version_facts()}
+
+    @cached_property
+    def corosync_releases(self) -> tuple[str, ...]:
+        """The complete versions of corosync that the command output shows, or else its major versions."""
+        releases = {fact.release for fact in self._corosync_version_facts() if fact.release}
+        return tuple(sorted(releases or map(str, self.corosync_versions)))
+
+    def _corosync_version_facts(self) -> list[CorosyncVersion]:
         facts = (fact for reading in self._state.readings for fact in reading.facts)
-        return {fact.major for fact in facts if isinstance(fact, CorosyncVersion)}
+        return [fact for fact in facts if isinstance(fact, CorosyncVersion)]
 
     @cached_property
     def stopped_hosts(self) -> tuple[str, ...]:

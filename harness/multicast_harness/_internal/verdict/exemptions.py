@@ -83,6 +83,10 @@ def _is_path_change(assumption: Assumption, _context: Context) -> bool:
     return assumption.parameter("cause") == "path-change"
 
 
+def _has_no_known_difference(assumption: Assumption, _context: Context) -> bool:
+    return not assumption.parameter("subject")
+
+
 def _is_not_decisive(assumption: Assumption, _context: Context) -> bool:
     """Return whether an assumption about the input is not known to decide the result."""
     # A node with another key cannot join the cluster, but a replica gives all nodes one key.
@@ -228,6 +232,13 @@ EXEMPTIONS = (
             Code.PERMANENT_NEIGHBOURS,
             Code.REPLICA_STAND_IN,
         ),
+    ),
+    # Few sites run exactly the version of this host. ``subject`` names a setting on which versions disagree.
+    Exemption(
+        name="other version",
+        claims=(Claim.REPLAY, Claim.DIAGNOSIS, Claim.CHANGE),
+        codes=(Code.COROSYNC_VERSION,),
+        condition=_has_no_known_difference,
     ),
     # The symptom is reproduced despite these limits, and the fix is tested without any further failure.
     Exemption(

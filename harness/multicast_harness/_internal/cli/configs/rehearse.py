@@ -20,6 +20,7 @@ from multicast_harness._internal.cli.configs.change_options import (
 from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.bundled import InputPath
 from multicast_harness._internal.cli.shared.progress import ProgressLine, announce
+from multicast_harness._internal.cli.shared.site_options import site_options
 from multicast_harness._internal.cli.shared.value_types import Duration
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.output import check_output_folder
@@ -90,6 +91,12 @@ Exit codes:
     help="Also rehearse the way back from each step.",
 )
 @change_options
+@site_options("image")
+@click.option(
+    "--allow-programs",
+    is_flag=True,
+    help="Run the image that a written fix specifies, with your permissions.",
+)
 @click.option(
     "--no-lab", is_flag=True, help="Only predict the steps with the model. This never exits with 0."
 )

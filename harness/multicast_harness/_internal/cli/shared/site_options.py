@@ -9,6 +9,7 @@ import click
 
 from multicast_harness._internal.api.site_options import FENCING_POLICIES, platform_names
 from multicast_harness._internal.cli.shared.value_types import PlatformChoice
+from multicast_harness._internal.image_sources import SYNTAX as IMAGE_SYNTAX
 from multicast_harness._internal.site.flows import SYNTAX
 from multicast_harness._internal.site_options import FLAGS
 
@@ -44,6 +45,10 @@ _SETTINGS: dict[str, dict[str, Any]] = {
         "metavar": "NAME",
         "multiple": True,
         "help": "Leave out a need that the site does not have, such as ssh. Can be repeated.",
+    },
+    "image": {
+        "metavar": "SOURCE",
+        "help": f"Run corosync from this image in labs, with your permissions: {IMAGE_SYNTAX}.",
     },
 }
 

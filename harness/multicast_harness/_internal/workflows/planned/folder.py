@@ -51,6 +51,7 @@ class WrittenFix:
     accept_loss: tuple[str, ...] = ()
     accepted: tuple[str, ...] = ()
     """A description of each loss that ``accept_loss`` accepts."""
+    has_image: bool = False
 
     @property
     def command(self) -> str:
@@ -59,6 +60,8 @@ class WrittenFix:
         words += (f"./{path}" if path.startswith("-") else path for path in map(str, (self.old, self.new)))
         for selector in self.accept_loss:
             words += ["--accept-loss", selector]
+        if self.has_image:
+            words.append("--allow-programs")
         return shlex.join(words)
 
     def as_data(self) -> dict[str, object]:
@@ -104,6 +107,7 @@ def write_change(change: SiteChange, folder: Path) -> WrittenFix:
         files=tuple(folder / name for name in files),
         accept_loss=tuple(dict.fromkeys(loss.selector for loss in losses)),
         accepted=tuple(dict.fromkeys(loss.reason for loss in losses)),
+        has_image=bool(options.image),
     )
 
 

@@ -14,6 +14,7 @@ from multicast_harness._internal.analysis.verdicts.host_load import describe_abo
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.errors import HostError, HostRefusedError, RuleRejectedError, ScenarioError
+from multicast_harness._internal.image_sources import ImageSource
 from multicast_harness._internal.site.cluster import Program
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.needs.assessment import NeedResult
@@ -133,10 +134,12 @@ class Rehearser:
         is_virtual: bool,
         accepts_degraded: bool,
         on_progress: Callable[[str], None],
+        image: ImageSource | None = None,
     ) -> None:
         self._parser, self._given, self._on_progress = parser, given, on_progress
         self._can_fence, self._accepts_degraded = can_fence, accepts_degraded
         self._is_virtual = is_virtual
+        self._image = image
         self._start = parser.old
         self._runs: ScenarioRuns | None = None
         self._predictions: dict[tuple[str, ...], ProcedureTrial] = {}
@@ -232,7 +235,9 @@ class Rehearser:
         # The fencing software runs for the whole scenario or not at all.
         is_always_armed = all(slot.transition.after.can_fence for slot in slots)
         fences = self._can_fence and is_always_armed
-        scenario = RehearsalScenario(slots, network, fences=fences, is_virtual=self._is_virtual)
+        scenario = RehearsalScenario(
+            slots, network, fences=fences, is_virtual=self._is_virtual, image=self._image
+        )
         results = tuple(predict(slots, scenario.assessments))
         trial = ProcedureTrial(
             procedure=procedure, scenario=scenario, results=results, is_rollback=is_rollback

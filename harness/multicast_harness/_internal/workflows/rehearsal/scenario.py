@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import NamedTuple
 
+from multicast_harness._internal.image_sources import ImageSource
 from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.ingest.node_firewalls import (
     NodeFirewall,
@@ -51,6 +52,7 @@ from multicast_harness._internal.workflows.replica.kernel_state.daemon_files imp
     COROSYNC,
     lab_corosync_file,
 )
+from multicast_harness._internal.workflows.replica.lab_corosync import with_image
 from multicast_harness._internal.workflows.replica.linux_states import Section, format_commands
 from multicast_harness._internal.workflows.scenario_data import BlockList, OneLine
 from multicast_harness._internal.workflows.trial import duration, fencing_section
@@ -88,13 +90,20 @@ class _TimedAction(NamedTuple):
 class RehearsalScenario:
     """The scenario for a schedule. With ``fences``, the fencing software runs and resets the nodes.
 
-    ``is_virtual`` is true if the scenario will run in virtual time.
+    ``is_virtual`` is true if the scenario will run in virtual time. The nodes run corosync from ``image``.
     """
 
     def __init__(
-        self, slots: Sequence[Slot], network: RehearsalNetwork, *, fences: bool, is_virtual: bool
+        self,
+        slots: Sequence[Slot],
+        network: RehearsalNetwork,
+        *,
+        fences: bool,
+        is_virtual: bool,
+        image: ImageSource | None = None,
     ) -> None:
         self.slots, self._network, self.fences = slots, network, fences
+        self._image = image
         self._states = [slot.transition.after for slot in slots]
         self.assessments = [assessment_of(state) for state in self._states]
         self._setting = self._states[0].setting
@@ -144,6 +153,7 @@ class RehearsalScenario:
             "expect": BlockList(self._expectations()),
             "linux_states": self._blocks,
         }
+        sections = with_image(sections, self._image, self.nodes)
         return {key: value for key, value in sections.items() if value}
 
     def _timeline(self) -> list[Section]:

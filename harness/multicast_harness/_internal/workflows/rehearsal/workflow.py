@@ -41,6 +41,7 @@ from multicast_harness._internal.workflows.rehearsal.start import compare_start
 from multicast_harness._internal.workflows.rehearsal.step_dependencies import step_dependencies
 from multicast_harness._internal.workflows.rehearsal.switch_outages import length_assumptions
 from multicast_harness._internal.workflows.replica.budget import Budget
+from multicast_harness._internal.workflows.replica.lab_corosync import LabCorosync
 from multicast_harness._internal.workflows.replica.scenario_runs import ScenarioRuns
 from multicast_harness._internal.workflows.replica.site_replica import SOURCE
 
@@ -77,7 +78,7 @@ def run_rehearsal(
     rollout = request.rollout
     lab = _choose_lab(request)
     progress = _ProgressReporter(on_progress)
-    why_derived = _why_fencing_is_derived(rollout.parser.old, lab.backend)
+    why_derived = _why_fencing_is_derived(rollout, lab.backend)
     is_sound = request.end_state.exit_code is not ExitCode.FAILED
     request, rehearser, predicted = _predict(
         request, progress.announce, can_fence=not why_derived, is_virtual=lab.backend == backends.VIRTUAL
@@ -98,6 +99,7 @@ def run_rehearsal(
     budget = Budget(DEFAULT_WITHIN_S if request.within_s is None else request.within_s)
     outcome = None
     try:
+        LabCorosync.of(rollout.inputs.old).prepare_image(progress.announce)
         with (
             tempfile.TemporaryDirectory(prefix="mcast-rehearsal-") as folder,
             closing(ScenarioRuns(lab.backend, Path(folder), budget, progress.show_time)) as runs,
@@ -139,6 +141,7 @@ def _predict(
             is_virtual=is_virtual,
             accepts_degraded=request.end_state.accepts_degraded,
             on_progress=on_progress,
+            image=LabCorosync.of(rollout.inputs.old).image,
         )
         return rehearser, rehearser.run(is_end_state_sound=is_sound)
 
@@ -258,9 +261,12 @@ def _choose_backend() -> str:
     return backends.default_for_replicas()
 
 
-def _why_fencing_is_derived(start: SiteState, backend: str) -> str:
+def _why_fencing_is_derived(rollout: Rollout, backend: str) -> str:
     """Return the reason why the fencing software cannot run, or an empty string."""
+    start = rollout.parser.old
     for program in _FENCING_PROGRAMS.get(start.setting.policy, ()):
+        if rollout.inputs.old.options.image:
+            return f"{program} cannot run on a node with an image"
         if find_tool(program) is None:
             return f"{program} is not installed"
     if not backend:
@@ -361,6 +367,8 @@ def _assumptions(request: RehearsalRequest, trial: ProcedureTrial, why_derived: 
     yield from length_assumptions(trial.scenario.slots)
     if trial.is_rehearsed:
         yield from trial.scenario.assumptions
+        configs = [state.config for state in request.rollout.states]
+        yield from LabCorosync.of(request.rollout.inputs.old).assumptions(SOURCE, *configs)
     else:
         yield from _payload_rules(trial)
     # The rehearsal has already stated its own assumptions about fencing and interruptions.

@@ -10,6 +10,7 @@ from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.site.linux_commands import command
 from multicast_harness._internal.workflows.replica.hypotheses import Hypothesis
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostChange
+from multicast_harness._internal.workflows.replica.lab_corosync import with_image
 from multicast_harness._internal.workflows.replica.linux_states import LinuxStates, Section, format_commands
 from multicast_harness._internal.workflows.replica.site_replica import SiteReplica
 from multicast_harness._internal.workflows.scenario_data import BlockList, OneLine
@@ -122,6 +123,9 @@ class ClusterScenario:
             "variants": variants,
             "linux_states": states.blocks,
         }
+        if self._is_installed:
+            nodes = self._replica.application.daemon_hosts
+            sections = with_image(sections, self._replica.corosync.image, nodes)
         return {key: value for key, value in sections.items() if value}
 
     def whole_before_fault(self) -> Section:

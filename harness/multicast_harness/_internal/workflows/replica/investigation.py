@@ -112,6 +112,8 @@ class Investigation:
         if self.has_stand_in_daemon:
             reason = f"{self._describe_stand_in_daemon()}, and its configuration is not tested"
             stand_ins.append(AssumptionCode.REPLICA_INCOMPLETE.assumption(file=SOURCE, reason=reason))
+        elif isinstance(self.daemon, Corosync):
+            stand_ins += self.replica.corosync.assumptions(SOURCE, self.replica.application.cluster)
         return (*stand_ins, *self.replica.assumptions)
 
     @property

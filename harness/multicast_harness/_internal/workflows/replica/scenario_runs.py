@@ -48,7 +48,11 @@ class ScenarioRuns:
             plan = plan_of(write(), variant, folder)
             self._keys[job] = key
             request = RunRequest(
-                plan=plan, backend=self.backend, parent=folder, time_limit_s=self._budget.left_s
+                plan=plan,
+                backend=self.backend,
+                parent=folder,
+                time_limit_s=self._budget.left_s,
+                allow_programs=bool(plan.images),  # Only the user's site option adds an image.
             )
             self._runs.submit(key, request)
         return self._keys[job]

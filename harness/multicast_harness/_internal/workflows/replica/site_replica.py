@@ -29,6 +29,7 @@ from multicast_harness._internal.workflows.replica.kernel_state.model import (
     changes_to,
 )
 from multicast_harness._internal.workflows.replica.kernel_state.stand_ins import stand_in_server
+from multicast_harness._internal.workflows.replica.lab_corosync import LabCorosync
 from multicast_harness._internal.workflows.replica.network import ReplicaNetwork
 from multicast_harness._internal.workflows.replica.spare_adapters import with_spare_adapters
 from multicast_harness._internal.workflows.replica.switch_suspects import apply_candidate, switch_suspects
@@ -57,6 +58,7 @@ class SiteReplica:
     hosts: dict[str, HostState]
     application: Application
     network: ReplicaNetwork
+    corosync: LabCorosync = field(default_factory=LabCorosync)
     suspects: Sequence[Suspect] = ()
     queriers: Mapping[int, Address] = field(default_factory=dict)
     """The stand-in switches that snoop, with their querier addresses."""
@@ -252,7 +254,13 @@ def _build(
 
     suspects = _testable_suspects(recorded, network, application)
     states = {host.name: replace(host, steps=(_KERNEL_DEFAULTS, *host.steps)) for host in hosts}
-    return SiteReplica(hosts=states, application=application, network=network, suspects=suspects)
+    return SiteReplica(
+        hosts=states,
+        application=application,
+        network=network,
+        corosync=LabCorosync.of(site),
+        suspects=suspects,
+    )
 
 
 def _usable_hosts(

@@ -62,6 +62,8 @@ class CorosyncVersion(DescribedFact):
     """The major version of corosync, which determines the default transport."""
 
     major: int
+    release: str = ""
+    """The complete version, such as 3.1.7, if the output of ``corosync -v`` shows it."""
 
     def describe(self) -> str:
         """Describe the corosync version."""

@@ -150,14 +150,20 @@ def _unreachable(sheet: ParseContext) -> None:
             sheet.add(at, CorosyncUnreachable, is_denied=is_denied, is_busy=is_busy)
 
 
-_VERSION = re.compile(r"^Corosync Cluster Engine, version '(?P<major>\d{1,2})\.")
+_VERSION = re.compile(r"^Corosync Cluster Engine, version '(?P<release>(?P<major>\d{1,2})(?:\.\d{1,3}){1,2})")
 _VERSION_REST = re.compile(r"Copyright \(c\)|Built-in features:|Available \w+ models:")
+
+
+def parse_corosync_release(output: str) -> str:
+    """Return the version in the output of ``corosync -v``, or an empty string."""
+    match = _VERSION.match(output)
+    return match["release"] if match else ""
 
 
 def _version(sheet: ParseContext) -> None:
     for line in sheet.block.lines:
         if match := _VERSION.match(line.text):
-            sheet.add(line, CorosyncVersion, major=int(match["major"]))
+            sheet.add(line, CorosyncVersion, major=int(match["major"]), release=match["release"])
         elif _VERSION_REST.match(line.text):
             sheet.at(line)
 

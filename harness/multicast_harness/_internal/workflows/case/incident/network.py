@@ -16,6 +16,7 @@ from multicast_harness._internal.workflows.audit.model import BlockingPort
 from multicast_harness._internal.workflows.audit.returns import blocking_ports
 from multicast_harness._internal.workflows.audit.site import AuditedNetwork
 from multicast_harness._internal.workflows.case.forecast import node_name
+from multicast_harness._internal.workflows.replica.lab_corosync import LabCorosync
 from multicast_harness._internal.workflows.trial import Edit
 
 
@@ -33,6 +34,11 @@ class ReplayNetwork:
         for name in self.cluster.hosts:
             address = str(audited.plan.host(name).address)
             self._nodes[node_name(traffic, name, address)] = name
+
+    @property
+    def corosync(self) -> LabCorosync:
+        """The corosync that a lab runs."""
+        return LabCorosync.of(self._site)
 
     def revised(self, edits: Iterable[Edit]) -> ReplayNetwork:
         """Return the network with the edits applied. Raises ScenarioError."""

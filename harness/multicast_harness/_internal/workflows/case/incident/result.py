@@ -123,10 +123,13 @@ def describe_experiment(experiment: ReplayExperiment, site: Site, facts: FactInd
     script, differences = fault.setup.script, experiment.differences(fault)
     status = ReplayStatus.PREDICTED if fault.backend == MODEL else ReplayStatus.REPRODUCED
     fix = precaution = None
+    other_version: list[Assumption] = []
+    if fault.backend != MODEL and has_corosync():
+        other_version += fault.setup.network.corosync.assumptions(SOURCE, site.cluster)
     omissions: tuple[Assumption, ...] = ()
     if chosen is not None and chosen.confirmed is not None:
         context = Context(Claim.REPLAY, uses_multicast=chosen.setup.network.audited.uses_multicast)
-        omissions = decide((), find_omissions(chosen, site, facts), context).doubts
+        omissions = decide((), (*find_omissions(chosen, site, facts), *other_version), context).doubts
     if chosen is not None and script.trigger.origin == LOGGED:
         fix = _fix(chosen, fault, site, omissions)
     elif chosen is not None and not differences:
@@ -157,7 +160,7 @@ def describe_experiment(experiment: ReplayExperiment, site: Site, facts: FactInd
         report=report,
         fix=fix,
         precaution=precaution,
-        assumptions=(*omissions, *_stand_ins(fault)),
+        assumptions=tuple(dict.fromkeys((*omissions, *other_version, *_stand_ins(fault)))),
         fault=None if differences else fault,
         remedy=chosen,
     )
@@ -170,6 +173,8 @@ def _proof(fix: CaseFix) -> str:
 def _where(run: ReplayRun) -> str:
     if run.backend == MODEL:
         return "the model"
+    if has_corosync() and run.setup.network.corosync.image is not None:
+        return "a lab with the image's corosync"
     return "a lab with the installed corosync" if has_corosync() else "a lab"
 
 

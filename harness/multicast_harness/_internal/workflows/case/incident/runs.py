@@ -23,6 +23,7 @@ from multicast_harness._internal.workflows.case.incident.outcome import (
     on_clock,
 )
 from multicast_harness._internal.workflows.case.incident.script import Script, Timetable
+from multicast_harness._internal.workflows.replica.lab_corosync import with_image
 from multicast_harness._internal.workflows.replica.scenario_runs import ScenarioRuns
 from multicast_harness._internal.workflows.replica.site_replica import plan_of
 from multicast_harness._internal.workflows.scenario_data import BlockList, scenario_sections
@@ -80,6 +81,7 @@ class ReplaySetup:
                     "tool": "system",
                     "messages": _LAB_MESSAGES,
                 }
+                sections = with_image(sections, self.network.corosync.image, self.network.cluster.hosts)
         sections["timeline"] = BlockList(timetable.timeline(has_queues=is_for_lab))
         return sections
 

@@ -1,0 +1,45 @@
+"""Run ``corosync -v``, which prints the version and the built-in features, on this host or in an image."""
+
+from __future__ import annotations
+
+import os
+from functools import cache
+from pathlib import Path
+
+from multicast_harness._internal.engine.child_process import call_in_child
+from multicast_harness._internal.engine.control.host_protection import protect_host
+from multicast_harness._internal.engine.netns.linux.userns import isolate
+from multicast_harness._internal.engine.netns.persistent.image_root import enter_image
+from multicast_harness._internal.engine.netns.workloads.installed_programs import output_of
+from multicast_harness._internal.engine.node_programs.isolation import TOOL_PATH
+from multicast_harness._internal.errors import HostError
+from multicast_harness._internal.net.sockets import system_calls as kernel
+
+_COMMAND = ("corosync", "-v")
+
+
+@cache
+def corosync_banner(root: Path | None) -> str | None:
+    """Return the output of the corosync in a root file system, or of this host's if ``root`` is None.
+
+    The output is empty if corosync does not run. Return None if this host cannot enter an image, in which
+    case a lab in virtual time may still be able to.
+    """
+    if root is None:
+        return output_of(_COMMAND)
+    return call_in_child(lambda: _run_in_image(root))
+
+
+def _run_in_image(root: Path) -> str | None:
+    try:
+        isolate()
+        if protect_host():
+            return None
+        kernel.unshare(kernel.CLONE_NEWNS | kernel.CLONE_NEWIPC | kernel.CLONE_NEWUTS | kernel.CLONE_NEWPID)
+        kernel.mount(None, "/", None, kernel.MS_REC | kernel.MS_SLAVE)
+        enter_image(root)
+    except (HostError, OSError):
+        return None
+    os.environ.clear()
+    os.environ["PATH"] = TOOL_PATH
+    return output_of(_COMMAND)
