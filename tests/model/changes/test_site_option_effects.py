@@ -238,3 +238,17 @@ def test_diagnosis_rejects_a_need_without_a_cluster() -> None:
     with pytest.raises(ArgumentError) as raised:
         diagnose_case(LAYOUTS / "pve5-multicast/ex2200.conf", flows=UNROUTED_FLOW, lab=False, within_s=0)
     assert raised.value.parameter == "flows"
+
+
+def test_fix_keeps_its_image_but_runs_it_only_with_permission() -> None:
+    site_without_querier()
+    fix = write_fix(diagnose_case("old", image="archive:site.tar", lab=False, within_s=60).change, "fix")
+    assert "--allow-programs" in fix.command
+
+    sections = rehearse("old", "fix", lab=False).runbook.trial.scenario.sections
+
+    assert sections["images"] == {"site": {"archive": str(Path("site.tar").resolve())}}
+    for node in sections["traffic"]["cluster"]["corosync"]:
+        assert sections["network"]["nodes"][node]["image"] == "site"
+    with pytest.raises(ArgumentError, match="--allow-programs"):
+        rehearse("old", "fix")

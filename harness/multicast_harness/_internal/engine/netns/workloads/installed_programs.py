@@ -37,7 +37,7 @@ def check_tools(plan: Plan) -> None:
                 raise HostError(missing, _install_hint(program, package))
         if set(plain).isdisjoint(tool.hosts):
             _check_libraries(tool)
-        elif installed.version and (lacking := installed.lacks(tool, _output_of(installed.version))):
+        elif installed.version and (lacking := installed.lacks(tool, output_of(installed.version))):
             raise HostError(f"{tool.name} (tool: system) cannot run: {lacking}", "set tool: native")
 
 
@@ -67,7 +67,7 @@ def _check_libraries(tool: PlanTool) -> None:
             raise HostError(missing, _install_hint(library, installed.package)) from None
 
 
-def _output_of(argv: tuple[str, ...]) -> str:
+def output_of(argv: tuple[str, ...]) -> str:
     """Run a program and return its output.
 
     Return an empty string if the program fails to run or times out. The lab reports such a failure later.

@@ -1,0 +1,54 @@
+"""``rehearse`` and ``diagnose`` run the corosync of the image that the site option specifies."""
+
+import shutil
+from pathlib import Path
+
+import pytest
+from multicast_harness import ExitCode, diagnose_case, rehearse
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.errors import ImageError
+from multicast_harness._internal.plan.build import build_all
+
+from support.sites.collected_sites import write_site
+
+pytestmark = [
+    pytest.mark.lab,
+    pytest.mark.slow,
+    pytest.mark.usefixtures("kernel"),
+    pytest.mark.skipif(
+        not shutil.which("corosync", path="/usr/sbin") or not shutil.which("mmdebstrap"),
+        reason="corosync or mmdebstrap is not installed; fix: sudo .ci/install corosync mmdebstrap",
+    ),
+]
+IMAGE = "debian:trixie,corosync"
+VERSION = {"corosync -v": "Corosync Cluster Engine, version '3.1.2'\n"}
+BLOCKED = "*filter\n:INPUT ACCEPT [0:0]\n[9:900] -A INPUT -p udp -m udp --dport 5405 -j DROP\nCOMMIT\n"
+
+
+def assert_keeps_image_and_versions(scenario: str, folder: Path) -> None:
+    file = folder / "site.scenario.yaml"
+    file.write_text(scenario)
+    for plan in build_all(file):
+        assert [str(image.source) for image in plan.used_images] == [IMAGE]
+        (entry,) = (entry for entry in plan.assumptions if entry.code is AssumptionCode.COROSYNC_VERSION)
+        assert (entry.parameter("site"), entry.parameter("lab")) == ("3.1.2", "3.1.9")
+
+
+def test_rehearsal_runs_the_image(tmp_path):
+    old = write_site(tmp_path / "old", overrides={1: VERSION})
+    result = rehearse(old, step=["restart n1"], image=IMAGE)
+    assert result.exit_code is ExitCode.PASSED, result.verdict
+    assert_keeps_image_and_versions(result.scenario_text(), tmp_path)
+
+
+def test_replica_runs_the_image(tmp_path):
+    site = write_site(tmp_path / "site", [[1, 2], [3]], {1: VERSION, 3: {"iptables-save -c": BLOCKED}})
+    case = diagnose_case(site, within_s=0, image=IMAGE)
+    assert_keeps_image_and_versions(case.as_scenario(), tmp_path)
+
+
+def test_image_without_corosync_is_rejected(tmp_path, monkeypatch):
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
+    (tmp_path / "root/etc").mkdir(parents=True)
+    with pytest.raises(ImageError, match="corosync -v"):
+        diagnose_case(write_site(tmp_path / "site"), image=f"folder:{tmp_path / 'root'}")
