@@ -23,10 +23,9 @@ variants:
       - {prints: corosync, line: 'Members\[2\]'}
   upgraded:
     role: fault
-    programs: {corosync: {may_exit: true}}
     expect:
       - {prints: corosync, line: 'knet_link_set_ping_timers .* failed'}
-      - {never_prints: corosync, line: 'Members\[2\]'}
+      - {exits: corosync, status: 8}
   longer-token:
     role: fix
     programs: {corosync: {env: {TOKEN: 1000}}}

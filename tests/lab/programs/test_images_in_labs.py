@@ -205,6 +205,16 @@ expect: [{reports: ping, loss: {at_most: 50%}}]
     assert "from the image" in (outcome.folder / "ping-n1.txt").read_text()
 
 
+@pytest.mark.skipif(not shutil.which("corosync"), reason="corosync is missing; fix: apt-get install corosync")
+def test_corosync_without_the_transport_is_rejected_before_the_lab_starts(project):
+    write_root(
+        project / "knet", program_layer("sh") | {"usr/sbin/corosync": b"#!/bin/sh\necho without_udpu\n"}
+    )
+    text = "traffic: {ring: {corosync: n, transport: udpu, tool: system}}"
+    with pytest.raises(ScenarioError, match="without the udpu transport"):
+        run(project, NETWORK.replace("folder: old", "folder: knet") + text)
+
+
 def separate_cache(folder):
     """Return the environment of a command that has an empty image cache, and this user's kernels."""
     for kernel in kernel_cache.kernels():

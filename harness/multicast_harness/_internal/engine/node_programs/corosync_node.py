@@ -59,7 +59,8 @@ _SETTLED_S = 4.0
 _SHUTDOWN_S = 0.5
 """How long corosync may keep running after its own shutdown has made corosync-qdevice exit."""
 _CONFIG_FOLDER = Path("/etc/corosync")
-_PR_CAPBSET_DROP, _CAP_SYS_RESOURCE = 24, 24
+_PR_CAPBSET_DROP = 24
+_CAP_SYS_NICE, _CAP_SYS_RESOURCE = 23, 24
 _NICE = -20
 _PR_SET_TIMERSLACK, _TIMER_SLACK_NS = 29, 2_000_000
 _KEEP_HEAP = {"MALLOC_TRIM_THRESHOLD_": str(64 << 20), "MALLOC_MMAP_THRESHOLD_": str(8 << 20)}
@@ -459,7 +460,9 @@ class _Node:
 def _limit_daemon() -> None:
     isolation.end_with_parent()
     # Without CAP_SYS_RESOURCE, corosync cannot raise RLIMIT_MEMLOCK and lock all of its memory.
-    isolation.call_libc("prctl", _PR_CAPBSET_DROP, ctypes.c_ulong(_CAP_SYS_RESOURCE))
+    # Without CAP_SYS_NICE, corosync 2 cannot take the host's highest real-time priority.
+    for capability in (_CAP_SYS_RESOURCE, _CAP_SYS_NICE):
+        isolation.call_libc("prctl", _PR_CAPBSET_DROP, ctypes.c_ulong(capability))
 
 
 def _terminate(daemon: subprocess.Popen[bytes]) -> None:

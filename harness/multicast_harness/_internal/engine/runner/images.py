@@ -15,6 +15,8 @@ from multicast_harness._internal.plan.types.images import PlanImage
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.types.programs import PlanProgram
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.site.cluster import Transport
 
 _MAX_LINKS = 40
 """The number of symbolic links that Linux follows in one path (path_resolution(7))."""
@@ -36,6 +38,7 @@ def prepare_images(
         return plan, prepared
     if problems := (*_missing_commands(plan, prepared), *_missing_tools(plan, prepared)):
         raise ScenarioError(tuple(dict.fromkeys(problems)))
+    _check_transports(plan, prepared)
     digests = {name: image.digest for name, image in prepared.items()}
     recorded = tuple(replace(image, digest=digests.get(image.name, "")) for image in plan.images)
     return replace(plan, images=recorded), prepared
@@ -88,6 +91,25 @@ def _missing_tools(plan: Plan, prepared: Mapping[str, PreparedImage]) -> Iterato
                     f"the image {image.name} does not contain {program}, which {tool.name} needs; {remedy}"
                 )
                 yield Problem(file=plan.file, line=image.line, column=1, message=message)
+
+
+def _check_transports(plan: Plan, prepared: Mapping[str, PreparedImage]) -> None:
+    """Raise ScenarioError if the corosync of an image was built without the transport of its cluster."""
+    from multicast_harness._internal.engine.common.probe_programs import installed_program  # noqa: PLC0415  slow to import
+    from multicast_harness._internal.engine.netns.persistent.corosync_banner import corosync_banner  # noqa: PLC0415  needs Linux
+
+    for tool, image in product(plan.tools, plan.used_images):
+        if (
+            not isinstance(tool, PlanCorosync)
+            or tool.made is not Made.SYSTEM
+            or tool.transport is Transport.KNET
+        ):
+            continue
+        if not any(image.name in plan.images_of(host) for host in tool.hosts):
+            continue
+        if lacking := installed_program(tool).lacks(tool, corosync_banner(prepared[image.name].root)):
+            message = f"{image.name}: {lacking}; use another image or the knet transport"
+            raise ScenarioError((Problem(file=plan.file, line=image.line, column=1, message=message),))
 
 
 def _has_program(image: PreparedImage, command: str, search_path: str) -> bool:
