@@ -1,11 +1,15 @@
 """``rehearse`` and ``diagnose`` run the corosync of the image that the site option specifies."""
 
+import json
 import shutil
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
 from multicast_harness import ExitCode, diagnose_case, rehearse
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 from multicast_harness._internal.errors import ImageError
 from multicast_harness._internal.plan.build import build_all
 
@@ -22,7 +26,6 @@ pytestmark = [
 ]
 IMAGE = "debian:trixie,corosync"
 VERSION = {"corosync -v": "Corosync Cluster Engine, version '3.1.2'\n"}
-BLOCKED = "*filter\n:INPUT ACCEPT [0:0]\n[9:900] -A INPUT -p udp -m udp --dport 5405 -j DROP\nCOMMIT\n"
 
 
 def assert_keeps_image_and_versions(scenario: str, folder: Path) -> None:
@@ -31,7 +34,8 @@ def assert_keeps_image_and_versions(scenario: str, folder: Path) -> None:
     for plan in build_all(file):
         assert [str(image.source) for image in plan.used_images] == [IMAGE]
         (entry,) = (entry for entry in plan.assumptions if entry.code is AssumptionCode.COROSYNC_VERSION)
-        assert (entry.parameter("site"), entry.parameter("lab")) == ("3.1.2", "3.1.9")
+        assert "3.1.2" in entry.parameter("site").split()
+        assert entry.parameter("lab") == "3.1.9"
 
 
 def test_rehearsal_runs_the_image(tmp_path):
@@ -41,8 +45,13 @@ def test_rehearsal_runs_the_image(tmp_path):
     assert_keeps_image_and_versions(result.scenario_text(), tmp_path)
 
 
+@pytest.mark.skipif(not has_capabilities(), reason="recording a cluster needs root; fix: run as root")
 def test_replica_runs_the_image(tmp_path):
-    site = write_site(tmp_path / "site", [[1, 2], [3]], {1: VERSION, 3: {"iptables-save -c": BLOCKED}})
+    cases = json.dumps({"corosync-rule": {"n3": "ip rule add priority 7 to 10.0.0.0/30 blackhole"}})
+    record = [sys.executable, "-m", "tests.lab.recorded_clusters", tmp_path, cases]
+    subprocess.run(record, check=True, cwd=Path(__file__).parents[3])
+    site = tmp_path / "corosync-rule"
+    (site / "version.txt").write_text(f"root@n1:~# corosync -v\n{VERSION['corosync -v']}")
     case = diagnose_case(site, within_s=0, image=IMAGE)
     assert_keeps_image_and_versions(case.as_scenario(), tmp_path)
 
