@@ -61,7 +61,7 @@ def search_faults(  # noqa: PLR0913  independent options
     variant = variant_in(scenario, directory)
     plan = plan_of(variant, seed)
     faults, parent = faults or Faults(), Path(folder) / _RUNS_FOLDER
-    if backend is None and (invariant or plan.programs or plan.lab_only_features):
+    if backend is None and (invariant or plan.runs_user_software or plan.lab_only_features):
         backend = backends.default_for_programs()
         if backend != backends.VIRTUAL:
             on_real_time()

@@ -107,7 +107,8 @@ def _check_transports(plan: Plan, prepared: Mapping[str, PreparedImage]) -> None
             continue
         if not any(image.name in plan.images_of(host) for host in tool.hosts):
             continue
-        if lacking := installed_program(tool).lacks(tool, corosync_banner(prepared[image.name].root)):
+        banner = corosync_banner(prepared[image.name].root)
+        if banner and (lacking := installed_program(tool).lacks(tool, banner)):
             message = f"{image.name}: {lacking}; use another image or the knet transport"
             raise ScenarioError((Problem(file=plan.file, line=image.line, column=1, message=message),))
 

@@ -292,6 +292,7 @@ def _names(plan: Plan) -> Iterator[tuple[str, str]]:
     yield from (("traffic", tool.name) for tool in plan.tools)
     yield from (("cluster", tool.cluster_name) for tool in plan.tools if isinstance(tool, PlanCorosync))
     yield from (("program", program.name) for program in plan.programs)
+    yield from (("image", image.name) for image in plan.images)
     yield from (("step", action.name) for action in plan.actions if action.name)
     for text in (plan.quirk, *(expectation.where.why for expectation in plan.expectations)):
         yield "text", text

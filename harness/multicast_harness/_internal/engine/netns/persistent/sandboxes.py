@@ -132,6 +132,8 @@ class Sandboxes:
                 is_running=device in self._made,
             )
             result, made = self._process.ask(request, [network])
+            if isinstance(result, str) and image is not None:  # pytest must not skip a broken image
+                raise LabError(f"cannot use the image of {device}: {result}")
             if isinstance(result, str):
                 raise _unavailable(result)
             self._close_namespaces(device)
