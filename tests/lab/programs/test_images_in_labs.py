@@ -156,7 +156,9 @@ def test_install_keeps_private_folders_and_running_programs(lab):
     plain = lab.nodes["plain"]
     plain.start("sh", "-c", "echo kept > /var/lib/app/state", private=["/var/lib/app"]).wait(within=20)
     lab.do(install={"node": "plain", "image": "new"})
+    assert "image" in {assumption.code.value for assumption in lab.assumptions}
     assert shell(plain, "cat /version /var/lib/app/state") == "newkept"
+    assert "image" not in {assumption.code.value for assumption in lab.assumptions}
 
 
 def test_install_at_time_zero_precedes_the_programs(project):

@@ -69,6 +69,13 @@ def test_prediction_lists_each_used_image_as_an_assumption():
     assert AssumptionCode.IMAGE not in {assumption.code for assumption in plan.assumptions}
 
 
+@pytest.mark.parametrize(("at", "node", "is_unused"), [(6, "n2", False), (6, "n1", True), (1, "n2", True)])
+def test_install_without_a_later_start_is_an_assumption(at, node, is_unused):
+    text = SCENARIO.replace("timeline: [", f"timeline: [{{at: {at}s, restart_corosync: {node}}}, ")
+    plan = plan_of(text + "expect: [{cluster: ring, at: 20s, ring: whole}]")
+    assert (AssumptionCode.IMAGE in {assumption.code for assumption in plan.assumptions}) is is_unused
+
+
 def test_built_in_tool_on_a_node_with_an_image_is_an_assumption():
     plan = plan_of(SCENARIO.replace(", tool: system", ""))
     assert AssumptionCode.IMAGE in {assumption.code for assumption in plan.assumptions}

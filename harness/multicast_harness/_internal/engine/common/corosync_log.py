@@ -80,6 +80,14 @@ class LinkLogged(Event):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class PauseLogged(Event):
+    """An event for a log message in which corosync reports that it could not run."""
+
+    duration_s: float
+    message: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class MtuLogged(Event):
     """An event for a log message that gives kronosnet's new maximum payload size."""
 
@@ -249,6 +257,8 @@ class CorosyncLines:
             return RingLogged(ring=found["ring"], members=members)
         if self._may_race and _RACE.search(line):
             return _StartAborted()
+        if found := messages.NOT_SCHEDULED.search(line) or messages.PAUSE_DETECTED.search(line):
+            return PauseLogged(duration_s=int(found["ms"]) / 1000, message=line[found.start() :].strip())
         if found := messages.DATA_MTU.search(line):
             return MtuLogged(size=int(found["size"]))
         if self._group is not None and messages.INTERFACE_UP.search(line):

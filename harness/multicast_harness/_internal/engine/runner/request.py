@@ -43,6 +43,12 @@ class RunRequest:
     """The diagnosis for hosts whose state the plan does not know. Without it, their state is not recorded."""
     retry: bool = True
     """Whether the run is retried if the test host disturbed it."""
+    slowdowns: int = 0
+    """The number of retries so far that were meant to withstand the load of the test host."""
+    repetitions: int = 0
+    """The number of times so far that the run was repeated unchanged after a stall."""
+    alone: bool = False
+    """Whether a retry must run while no other lab is running."""
     max_delay_s: float | None = None
     """The maximum acceptable scheduling delay for a run without expectations, in scenario seconds.
 
@@ -53,3 +59,5 @@ class RunRequest:
 
     ``Outcome.is_timed_out`` is then true. None selects a generous limit that depends on the plan.
     """
+    stall_log: int | None = None
+    """The descriptor of the log of a ``ProcessorWatch``. The pool sets it for labs that run in real time."""

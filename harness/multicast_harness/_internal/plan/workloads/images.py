@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.name_matching import format_names
@@ -10,9 +10,12 @@ from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc
 from multicast_harness._internal.plan.types.conditional import AssumptionCondition, ConditionalAssumption
 from multicast_harness._internal.plan.types.images import PlanImage
 from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
+from multicast_harness._internal.plan.types.programs import ProgramOperation
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.model import Scenario
+
+_STARTING = frozenset({ActionKind.BOOT, ActionKind.START_COROSYNC, ActionKind.RESTART_COROSYNC})
 
 
 def plan_images(variant: LoadedVariant, mistakes: ErrorCollector) -> tuple[PlanImage, ...]:
@@ -38,7 +41,7 @@ def _references(scenario: Scenario) -> Iterator[tuple[Loc, str | None]]:
 
 
 def image_assumptions(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption | ConditionalAssumption]:
-    """Yield an assumption for each image that the model or a built-in tool ignores."""
+    """Yield an assumption for each image that the model, a built-in tool or the timeline does not run."""
     if not plan.used_images:
         return
     for image in plan.used_images:
@@ -47,6 +50,10 @@ def image_assumptions(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption
         yield ConditionalAssumption(
             assumption=assumption, condition=AssumptionCondition.PREDICTED, subjects=()
         )
+    if plan.expectations:  # otherwise, a test or a user may start the programs
+        for index, action in enumerate(plan.actions):
+            if action.image and not _starts_software(plan, action, plan.actions[index + 1 :]):
+                yield unused_install(plan, action)
     for tool in plan.tools:
         hosts = [host for host in (*tool.parties, *tool.helpers) if plan.images_of(host)]
         if hosts and tool.made is Made.NATIVE:
@@ -56,3 +63,33 @@ def image_assumptions(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption
                 'because it does not have "tool: system"'
             )
             yield AssumptionCode.IMAGE.assumption(file=str(where.file), line=where.line, reason=reason)
+
+
+def unused_install(plan: Plan, install: Action) -> Assumption:
+    """Return the assumption for an ``install`` step after which no program starts on its host."""
+    reason = (
+        f"{install.target} does not run the image {install.image}, because no program starts after the step"
+    )
+    return AssumptionCode.IMAGE.assumption(
+        file=str(plan.file), line=install.line, text=install.text, reason=reason
+    )
+
+
+def _starts_software(plan: Plan, install: Action, later: Sequence[Action]) -> bool:
+    """Return whether a host starts a program after an ``install`` step, and before its next such step."""
+    hosts = {host.name for host in plan.interfaces_of(install.target)}
+    until_s = plan.duration_s
+    for action in later:
+        if action.target not in hosts:
+            continue
+        if action.image:
+            until_s = action.at_s
+            break
+        if action.kind in _STARTING or (
+            action.program and action.program.operation is ProgramOperation.START
+        ):
+            return True
+    first_starts_s = [plan.host(install.target).starts_s]
+    for tool in plan.tools:
+        first_starts_s += map(tool.start_of, hosts.intersection(tool.parties))
+    return any(install.at_s <= start_s < until_s for start_s in first_starts_s)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import assert_never
 
 from multicast_harness._internal.analysis.observations.model import ProgramExited, ProgramOutput, Record
@@ -56,8 +56,8 @@ class Lockstep:
         self._programs = Supervisor(power, settings, networks, loop, clock, self._observe)
         self._timeline = LiveTimeline(executor, loop, clock, _raise)
 
-    def serve(self, controller: Controller) -> None:
-        """Serve requests until the test has finished."""
+    def serve(self, controller: Controller, on_flush: Callable[[], None] = lambda: None) -> None:
+        """Serve requests until the test has finished. Call ``on_flush`` for each flush request."""
         self._timeline.follow(self._plan, 0.0)
         error: HarnessError | None = None
         value: object = None
@@ -66,6 +66,8 @@ class Lockstep:
             request = controller.exchange(Reply(at_s=self._clock.now(), error=error, value=value), self._loop)
             if isinstance(request, Finish):
                 return
+            if isinstance(request, Flush):
+                on_flush()
             try:
                 error = value = None
                 if isinstance(request, Call):
@@ -78,6 +80,10 @@ class Lockstep:
     def follow(self, action: Action) -> None:
         """Apply an action's effect on the test's programs, if it has one."""
         self._programs.follow(action)
+
+    def has_paused_program(self, host: str) -> bool:
+        """Return whether a program on a host has been paused deliberately."""
+        return self._programs.has_paused_program(host)
 
     def close(self) -> None:
         """Record the remaining output and kill all programs."""
