@@ -81,7 +81,8 @@ class ReplaySetup:
                     "tool": "system",
                     "messages": _LAB_MESSAGES,
                 }
-                sections = with_image(sections, self.network.corosync.image, self.network.cluster.hosts)
+                nodes = [self.network.audited.plan.host(name).owner for name in self.network.cluster.hosts]
+                sections = with_image(sections, self.network.corosync.image, nodes)
         sections["timeline"] = BlockList(timetable.timeline(has_queues=is_for_lab))
         return sections
 
