@@ -313,6 +313,7 @@ _PER_DEVICE = frozenset(
 _DECISIVE = frozenset(
     {
         AssumptionCode.CLUSTER_VLAN,
+        AssumptionCode.COROSYNC_VERSION,
         AssumptionCode.FILE_NOT_READ,
         AssumptionCode.MULTICAST_LINE_NOT_PARSED,
         AssumptionCode.MULTICAST_SETTING,
@@ -322,7 +323,7 @@ _DECISIVE = frozenset(
         AssumptionCode.SWITCH_LINK,
     }
 )
-"""The codes that put the whole simulated network or its multicast settings in doubt."""
+"""The codes that put the whole simulated network, its corosync or its multicast settings in doubt."""
 
 
 def ranked_groups(assumptions: Iterable[Assumption], limit: int = MAX_SHOWN) -> list[list[Assumption]]:

@@ -367,10 +367,11 @@ def _assumptions(request: RehearsalRequest, trial: ProcedureTrial, why_derived: 
     yield from length_assumptions(trial.scenario.slots)
     if trial.is_rehearsed:
         yield from trial.scenario.assumptions
-        configs = [state.config for state in request.rollout.states]
-        yield from LabCorosync.of(request.rollout.inputs.old).assumptions(SOURCE, *configs)
     else:
         yield from _payload_rules(trial)
+    if trial.is_rehearsed or trial.error:
+        configs = [state.config for state in request.rollout.states]
+        yield from LabCorosync.of(request.rollout.inputs.old).assumptions(SOURCE, *configs)
     # The rehearsal has already stated its own assumptions about fencing and interruptions.
     superseded = {
         AssumptionCode.FENCING_POLICY,

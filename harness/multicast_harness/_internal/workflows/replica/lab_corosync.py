@@ -64,7 +64,9 @@ class LabCorosync:
             reason += f", and some versions reject ping timeouts below {_MIN_PING_TIMEOUT_S * 1000:g} ms"
             parameters["subject"] = "ping-timeout"
         reason += f"; use {FLAGS['image']} to run the site's version"
-        yield AssumptionCode.COROSYNC_VERSION.assumption(file=source, reason=reason, **parameters)
+        yield AssumptionCode.COROSYNC_VERSION.assumption(file=source, reason=reason).with_parameters(
+            **parameters
+        )
 
 
 def with_image(
