@@ -159,18 +159,31 @@ def test_damaged_image_and_abandoned_workspace_are_cleaned_up() -> None:
     assert not abandoned.exists()
 
 
-@pytest.mark.slow
-def test_full_disk_is_reported_and_leaves_no_files() -> None:
+def run_with_private_mounts(script: str, *arguments: str) -> subprocess.CompletedProcess[str]:
+    """Run a shell script in which "$@" is ``mcast image`` with the arguments."""
     unshare = ["unshare", "--map-root-user", "--mount"]
     if subprocess.run([*unshare, "true"], check=False).returncode:
         pytest.skip("user namespaces are not available; fix: see mcast doctor")
+    mcast = [sys.executable, "-m", "multicast_harness", "image", *arguments]
+    command = [*unshare, "sh", "-c", script, "sh", *mcast]
+    return subprocess.run(command, capture_output=True, text=True, check=True)
+
+
+@pytest.mark.slow
+def test_full_disk_is_reported_and_leaves_no_files() -> None:
     source = write_folder("root", {"large": b"x" * 2_000_000})
     script = 'mkdir cache; mount -t tmpfs -o size=1m tmpfs cache && "$@"; echo $?; find cache -type f'
-    mcast = [sys.executable, "-m", "multicast_harness", "image", "prepare", source]
-    command = [*unshare, "sh", "-c", script, "sh", *mcast]
-    result = subprocess.run(command, capture_output=True, text=True, check=True)
+    result = run_with_private_mounts(script, "prepare", source)
     assert result.stdout.split() == [str(ExitCode.BAD_INPUT.value)]
     assert "XDG_CACHE_HOME" in result.stderr
+
+
+@pytest.mark.slow
+def test_clean_up_spares_a_file_system_that_is_mounted_in_a_workspace() -> None:
+    point = cache.folder() / "sources/other/work/mounted"
+    point.mkdir(parents=True)
+    script = f'mount -t tmpfs tmpfs "{point}" && cd "{point}" && touch kept && "$@" && ls'
+    assert run_with_private_mounts(script, "remove", "--all").stdout.split() == ["kept"]
 
 
 def test_command_prepares_lists_and_removes_images(capsys: pytest.CaptureFixture[str]) -> None:

@@ -36,6 +36,8 @@ def bootstrap(source: ImageSource, workspace: Workspace) -> PreparedImage:
     packages = ",".join((*_BASE_PACKAGES, *source.packages))
     root = workspace.root
     command = ["mmdebstrap", "--variant=extract", f"--mode={mode}", f"--include={packages}"]
+    # As root, mmdebstrap would mount /dev/shm, /proc and /sys, and an interruption would leave them mounted.
+    command.append("--skip=chroot/mount")
     command += [source.location, str(root), *_mirrors(workspace)]
     workspace.bundle.mkdir()
     workspace.run("downloading and extracting the packages", command, output=root)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import hashlib
 import os
 import shutil
@@ -74,10 +75,17 @@ def content_digest(root: Path, settings: bytes = b"") -> str:
 
 
 def delete(root: Path) -> None:
-    """Delete a folder if it exists, including its read-only subfolders. Raises OSError."""
+    """Delete a folder if it exists, including its read-only subfolders.
+
+    Raises OSError. Nothing is deleted if another file system is mounted below the folder.
+    """
     if not root.exists():
         return
+    device = root.stat().st_dev
     for entry in walk(root):
-        if stat.S_ISDIR(entry.status.st_mode):
-            Path(entry.path).chmod(stat.S_IRWXU)
+        if not stat.S_ISDIR(entry.status.st_mode):
+            continue
+        if entry.status.st_dev != device:
+            raise OSError(errno.EBUSY, "a file system is mounted here; unmount it", entry.path)
+        Path(entry.path).chmod(stat.S_IRWXU)
     shutil.rmtree(root)
