@@ -6,6 +6,7 @@ import shlex
 from collections.abc import Callable, Generator, Iterator
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 from dataclasses import dataclass
+from functools import partial
 from itertools import product
 from pathlib import Path
 from typing import Any
@@ -25,6 +26,7 @@ from multicast_harness._internal.pytest_plugin.lab_results import (
     labs_folder,
     recorder_of,
 )
+from multicast_harness._internal.pytest_plugin.progress import show_progress
 from multicast_harness._internal.pytest_plugin.shared import (
     ASSUMPTIONS,
     FIXTURE,
@@ -149,7 +151,9 @@ def provide(
         # pytest reports nothing after Ctrl-C, so replace the result that the lab stores when it closes.
         stack.callback(recorder_of(config).save, item)
         with reporting_errors(config):
-            lab = stack.enter_context((opener or open_lab)(scenario, **options))
+            lab = stack.enter_context(
+                (opener or open_lab)(scenario, on_progress=partial(show_progress, request.config), **options)
+            )
         if options["backend"] is None and lab.backend != backends.VIRTUAL:
             note_real_time(config)
         attach(item, lab.folder, replay=_replay(item, lab))

@@ -12,10 +12,12 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from multicast_harness._internal.engine.runner.dispatch import Runs
+from multicast_harness._internal.engine.runner.events import Event, PhaseEntered
 from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
 from multicast_harness._internal.engine.runner.load import slot_count
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.pytest_plugin.progress import show_progress
 from multicast_harness._internal.pytest_plugin.shard_key import PART_KEY
 from multicast_harness._internal.pytest_plugin.shared import tell
 
@@ -51,10 +53,15 @@ class Runner:
         if worker is not None:
             # The xdist workers share this host, and each has a separate pool.
             self._jobs = max(1, (self._jobs or slot_count()) // int(worker["workercount"]))
-        self._runs = Runs(jobs=self._jobs)
+        self._config = config
+        self._runs = Runs(jobs=self._jobs, listen=self._show_preparation)
         self._keys: dict[str, str] = {}
         """Maps each pytest item ID to the key under which its run was submitted."""
         self._count = 0
+
+    def _show_preparation(self, event: Event) -> None:
+        if isinstance(event, PhaseEntered) and event.is_preparation:
+            show_progress(self._config, event.phase)
 
     def enqueue(self, key: str, request: RunRequest) -> None:
         """Queue a run, unless it is queued already."""

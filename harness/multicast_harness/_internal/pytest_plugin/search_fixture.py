@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 import shlex
-import sys
 import time
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager, nullcontext, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -17,6 +16,7 @@ from multicast_harness._internal.api.searching import SCHEDULES_FOLDER, search_f
 from multicast_harness._internal.engine.runner.paths import relative_path
 from multicast_harness._internal.errors import ArgumentError, ExitCode
 from multicast_harness._internal.pytest_plugin import lab_fixture, lab_results
+from multicast_harness._internal.pytest_plugin.progress import show_progress
 from multicast_harness._internal.pytest_plugin.shared import REMARK, SEARCH_FIXTURE, tell
 from multicast_harness._internal.workflows.search.loop import Budget, import_generator
 from multicast_harness._internal.workflows.search.nemesis import Experiment, Invariant
@@ -170,14 +170,9 @@ class FaultSearch:
         item.user_properties.append((REMARK, "; ".join((result.summary, *result.caveats))))
 
     def _show_progress(self, activity: str) -> None:
-        """Print to the real standard error, which also reaches the terminal from an xdist worker."""
-        config = self._request.config
-        if time.monotonic() < self._shown_s + _PROGRESS_EVERY_S or config.getoption("verbose") < 0:
-            return
-        self._shown_s = time.monotonic()
-        capture = config.pluginmanager.getplugin("capturemanager")
-        with capture.global_and_fixture_disabled() if capture else nullcontext():
-            print(f"\n{self._request.node.name}: {activity} ", end="", file=sys.stderr, flush=True)  # noqa: T201
+        if time.monotonic() >= self._shown_s + _PROGRESS_EVERY_S:
+            self._shown_s = time.monotonic()
+            show_progress(self._request.config, f"{self._request.node.name}: {activity}")
 
 
 def _search_id(case_name: str) -> str:

@@ -33,6 +33,8 @@ class PhaseEntered:
     phase: str
     real_s: float
     folder: Path | None = None
+    is_preparation: bool = False
+    """Whether the phase describes the preparation of an image, which precedes "start"."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -46,7 +46,7 @@ def prepare_images(
 
 def report_preparation(listen: Listener, key: str) -> Callable[[str], None]:
     """Return a progress callback that reports each stage of the preparation as a phase of a run."""
-    return lambda stage: listen(PhaseEntered(key=key, phase=stage, real_s=0.0))
+    return lambda stage: listen(PhaseEntered(key=key, phase=stage, real_s=0.0, is_preparation=True))
 
 
 def _missing_commands(plan: Plan, prepared: Mapping[str, PreparedImage]) -> Iterator[Problem]:

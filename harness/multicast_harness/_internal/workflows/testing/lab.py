@@ -332,6 +332,7 @@ def open_lab(  # noqa: PLR0913  independent options
     allow_host_control: bool = False,
     environment: Environment | None = None,
     pcap: Iterable[str] = (),
+    on_progress: Callable[[str], None] | None = None,
 ) -> Iterator[Lab]:
     """Build the network of ``FILE[::VARIANT]``, and tear it down at the end of the ``with`` block.
 
@@ -341,6 +342,7 @@ def open_lab(  # noqa: PLR0913  independent options
     run folder is ``folder/.tests/name``, with a default name derived from the scenario. Programs can set this
     host's clock, reboot it or load kernel modules only if ``allow_host_control`` is true. ``environment``
     overrides the scenario's key of that name. ``pcap`` lists the ports to capture, as ``SWITCH:PORT``.
+    ``on_progress`` receives the progress of preparing an image, which is otherwise printed.
 
     Raises ScenarioError for an invalid file, and HostError if this host cannot run the lab. If the block
     raises an exception, the lab's state is added to the exception as a note. ``mcast report`` shows the
@@ -360,7 +362,7 @@ def open_lab(  # noqa: PLR0913  independent options
     chosen.check_host()
     chosen.check_tools(plan)
     # A later step can install any of the images.
-    plan, images = prepare_images(plan, plan.images, partial(print, file=sys.stderr))
+    plan, images = prepare_images(plan, plan.images, on_progress or partial(print, file=sys.stderr))
     parent = Path(folder).absolute() / TESTS_FOLDER
     paths = (shared,) if isinstance(shared, str) else shared
     is_fixed = (environment or variant.scenario.environment) == "fixed"
