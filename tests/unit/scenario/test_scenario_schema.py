@@ -89,6 +89,7 @@ def test_variant_schema_has_same_keys_and_requires_none() -> None:
         "mld_querier",
         "firewall",
         "linux",
+        "image",
         "port",
         "port_mtu",
         "starts",

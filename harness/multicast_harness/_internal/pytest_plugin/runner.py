@@ -53,7 +53,6 @@ class Runner:
         if worker is not None:
             # The xdist workers share this host, and each has a separate pool.
             self._jobs = max(1, (self._jobs or slot_count()) // int(worker["workercount"]))
-        self._config = config
         self._runs = Runs(jobs=self._jobs, listen=self._show_preparation)
         self._keys: dict[str, str] = {}
         """Maps each pytest item ID to the key under which its run was submitted."""
