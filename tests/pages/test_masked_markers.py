@@ -29,6 +29,11 @@ topology: {use: ./<topology>.topology.yaml}
 assumptions:
   - {kind: not-parsed, file: <config>.cfg, line: 3, text: <<line>>, reason: <<reason>>,
      parameters: {device: <<parameter>>}}
+images:
+  <image>: {registry: localhost/<repository>}
+  <built>: {debian: <release>, packages: [<package>]}
+  <unpacked>: {folder: <rootfs>}
+  <packed>: {archive: <tarball>.tar}
 network:
   switches:
     <switch>: {profile: juniper-ex, vlans: {44: {name: <vlan>}}}
@@ -40,7 +45,7 @@ network:
   nodes:
     <sender>: {on: <switch>, vlan: 44}
     <listener>: {on: <switch>, vlan: 44}
-    <bonded>: {bond: {mode: active-backup, on: [<own>, <own>]}}
+    <bonded>: {image: <image>, bond: {mode: active-backup, on: [<own>, <own>]}}
     <dual>: {nics: {<nic>: {on: <own>}, eth1: {on: <own>}}}
     <saved>:
       on: <own>
@@ -89,6 +94,7 @@ traffic:
       }
 timeline:
   - {at: 5s, name: <step>, restart_node: <bonded>}
+  - {at: 6s, install: {node: <bonded>, image: <built>}}
 variants:
   <fault>:
     about: <<purpose>>
@@ -205,7 +211,7 @@ VALIDATED = """
     arp_ip_target
     address address6 asmping auto_tie_breaker boot by cluster count crash date default_route delay destination
     discovery except exits fast_leave_ports fenced found group groups heal heals kill_program link link_down
-    link_up load longest_pause mac matrix mcfirst mesh mld_querier mld_router_ports no_unregistered_ports node
+    link_up load longest_pause mac matrix mcfirst mesh mld_querier mld_router_ports no_unregistered_ports
     omping on_port others partition pause pause_program port power_off power_on primary program querier
     queries quorate receivers refused_groups repair reports reports_to restart_corosync restart_switch resume
     resume_program ring root router router_ports server shutdown silence sources ssmping start_mld_querier
