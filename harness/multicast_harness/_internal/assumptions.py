@@ -164,6 +164,7 @@ class AssumptionCode(StrEnum):
     CONNECTION_TRACKING = "connection-tracking", AssumptionKind.GUESS
     TRANSPORT = "transport", AssumptionKind.GUESS
     CLUSTER_DEFAULT = "cluster-default", AssumptionKind.GUESS
+    IMAGE_TAG = "image-tag", AssumptionKind.GUESS
     FENCING_POLICY = "fencing-policy", AssumptionKind.GUESS
     PREDICTED_FAILURE = "predicted-failure", AssumptionKind.GUESS
 

@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.plan.firewall_assumptions import unloadable_rules
+from multicast_harness._internal.plan.image_tags import tag_assumptions
 from multicast_harness._internal.plan.neighbour_assumptions import neighbour_assumptions
 from multicast_harness._internal.plan.resolve.names import Names
 from multicast_harness._internal.plan.router_assumptions import loose_reverse_paths, router_assumptions
@@ -67,6 +68,7 @@ def with_assumptions(
         *loose_reverse_paths(variant, plan, names),
         *router_assumptions(plan),
         *unloadable_rules(plan),
+        *tag_assumptions(plan),
         *default_vxlan_ports(variant, plan),
         *_bonds(plan),
         *neighbour_assumptions(plan),

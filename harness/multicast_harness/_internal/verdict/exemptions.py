@@ -240,6 +240,10 @@ EXEMPTIONS = (
         codes=(Code.COROSYNC_VERSION,),
         condition=_has_no_known_difference,
     ),
+    # An outdated image in the cache shows as another version of corosync.
+    Exemption(
+        name="compared version", claims=(Claim.REPLAY, Claim.DIAGNOSIS, Claim.CHANGE), codes=(Code.IMAGE_TAG,)
+    ),
     # The symptom is reproduced despite these limits, and the fix is tested without any further failure.
     Exemption(
         name="reproduced symptom",

@@ -12,10 +12,12 @@ from pathlib import Path
 
 import pytest
 from multicast_harness._internal import cli
+from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.engine.images import cache, limits, workspace
 from multicast_harness._internal.engine.locks import try_lock
 from multicast_harness._internal.errors import ExitCode, HostError
 from multicast_harness._internal.image_sources import parse_source
+from multicast_harness._internal.plan.build import build_all
 
 from tests.unit.engine.images.preparing import cached_files, prepare, rejection, write_folder
 
@@ -61,6 +63,14 @@ def test_cached_image_needs_no_tool_and_is_private(monkeypatch: pytest.MonkeyPat
     assert stat.S_IMODE(cache.folder().stat().st_mode) == 0o700
     with pytest.raises(HostError, match="mmdebstrap"):
         prepare("debian:trixie")
+
+
+@pytest.mark.parametrize(("suffix", "is_assumed"), [(":1", True), (f"@sha256:{'0' * 64}", False)])
+def test_registry_tag_is_an_assumption(suffix: str, is_assumed: bool) -> None:
+    file = Path("a.scenario.yaml")
+    file.write_text(SCENARIO.replace("folder: root", f'registry: "localhost/app{suffix}"'))
+    (plan,) = build_all(file)
+    assert any(entry.code is AssumptionCode.IMAGE_TAG for entry in plan.assumptions) is is_assumed
 
 
 def test_equal_folders_share_one_image() -> None:
