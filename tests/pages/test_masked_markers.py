@@ -230,7 +230,8 @@ def markers(style):
     found = {}
     for match in PLACEHOLDER.finditer(SCENARIO + TOPOLOGY + PROFILE + "<folder><file>" + PROGRAMS):
         words = next(combinations)
-        is_foreign = style == "foreign" or match[2] == "vlan"  # A plan does not contain the names of VLANs.
+        # A plan does not contain the names of VLANs, and the name of a release cannot contain hyphens.
+        is_foreign = style == "foreign" or match[2] in {"vlan", "release"}
         words = ("zq" + "".join(words),) if is_foreign else words
         found.setdefault(match[0], (" " if match[1] else "-").join(words))
     return found

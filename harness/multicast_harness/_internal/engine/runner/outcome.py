@@ -129,7 +129,7 @@ class Outcome:
             how = (*how, "--real-switch", plan.real_mapping)
         same = ("--seed", str(plan.seed), "--speed", f"{plan.speed:.15g}")
         strict = ("--strict",) if self.strict else ()
-        programs = (ALLOW_OPTION,) if plan.runs_user_software and self.folder is not None else ()
+        programs = (ALLOW_OPTION,) if plan.runs_user_software and self.folder and not self.virtual else ()
         command = "predict" if in_memory else "run"
         return shlex.join(
             ("mcast", command, f"{file}::{plan.variant}", *how, *same, *strict, *programs, *self.given)

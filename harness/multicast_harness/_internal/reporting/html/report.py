@@ -193,7 +193,8 @@ def _timeline_and_network(
     if mask is None:
         return story, network, period
     masked_story = replace(mask.data(story), assumptions=anonymized(story.assumptions))
-    return masked_story, mask.data(network), period
+    # The diagram does not show images, and their masked sources would be invalid.
+    return masked_story, mask.data(replace(network, images=())), period
 
 
 def _before_and_after(runs: Sequence[StoredRun]) -> tuple[StoredRun, StoredRun] | None:
