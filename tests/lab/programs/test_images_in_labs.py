@@ -136,6 +136,10 @@ def test_image_keeps_the_protection_of_the_host(lab):
     assert tuple(restrictions) == protection(lab.nodes["plain"])[1:]
 
 
+def has_unused_install(lab):
+    return any(assumption.code == "image" and assumption.text for assumption in lab.assumptions)
+
+
 def test_install_keeps_private_folders_and_running_programs(lab):
     n1 = lab.nodes["n1"]
     script = "until [ -e /data/go ]; do sleep 0.1; done; echo $(cat /version); exec sleep 999"
@@ -145,6 +149,7 @@ def test_install_keeps_private_folders_and_running_programs(lab):
     state = "echo $(cat /version /etc/app.conf) /data/* /los* /run/app/*"
     assert shell(n1, f": > /data/go; {state}") == "new+conf /data/go /los* /run/app/pid"
     running.wait_for("^old$", within=20)
+    assert has_unused_install(lab)
     lab.do(crash="n1")
     assert running.wait(within=20) == -9
     lab.do(boot="n1")
@@ -156,9 +161,9 @@ def test_install_keeps_private_folders_and_running_programs(lab):
     plain = lab.nodes["plain"]
     plain.start("sh", "-c", "echo kept > /var/lib/app/state", private=["/var/lib/app"]).wait(within=20)
     lab.do(install={"node": "plain", "image": "new"})
-    assert "image" in {assumption.code.value for assumption in lab.assumptions}
+    assert has_unused_install(lab)
     assert shell(plain, "cat /version /var/lib/app/state") == "newkept"
-    assert "image" not in {assumption.code.value for assumption in lab.assumptions}
+    assert not has_unused_install(lab)
 
 
 def test_install_at_time_zero_precedes_the_programs(project):

@@ -1,10 +1,15 @@
 """Planning of images and install steps."""
 
+import os
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.engine.images import preparation
+from multicast_harness._internal.engine.images.prepared import PreparedImage
 from multicast_harness._internal.engine.netns.network.limits import refusals
+from multicast_harness._internal.engine.runner.images import prepare_images
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.plan.types.conditional import AssumptionCondition
@@ -74,6 +79,26 @@ def test_install_without_a_later_start_is_an_assumption(at, node, is_unused):
     text = SCENARIO.replace("timeline: [", f"timeline: [{{at: {at}s, restart_corosync: {node}}}, ")
     plan = plan_of(text + "expect: [{cluster: ring, at: 20s, ring: whole}]")
     assert (AssumptionCode.IMAGE in {assumption.code for assumption in plan.assumptions}) is is_unused
+
+
+def test_install_is_an_assumption_if_one_daemon_keeps_the_old_image():
+    steps = "programs: {app: {on: n2, run: [app]}}\ntimeline: [{at: 6s, restart_corosync: n2}, "
+    plan = plan_of(SCENARIO.replace("timeline: [", steps) + "expect: [{cluster: ring, at: 20s, ring: whole}]")
+    assert AssumptionCode.IMAGE in {assumption.code for assumption in plan.assumptions}
+
+
+@pytest.mark.parametrize(
+    ("caller", "user", "is_assumed"), [(0, 100, False), (1000, 0, False), (1000, 100, True)]
+)
+def test_unprivileged_image_without_its_owners_is_an_assumption(
+    monkeypatch, tmp_path, caller, user, is_assumed
+):
+    image = PreparedImage(root=tmp_path, digest="sha256:0", uid=user)
+    monkeypatch.setattr(preparation, "prepare", lambda *_: image)
+    monkeypatch.setattr(os, "geteuid", lambda: caller)
+    plan = replace(plan_of(SCENARIO), tools=())
+    prepared, _ = prepare_images(plan, plan.images)
+    assert (AssumptionCode.IMAGE in {assumption.code for assumption in prepared.assumptions}) is is_assumed
 
 
 def test_built_in_tool_on_a_node_with_an_image_is_an_assumption():

@@ -16,6 +16,7 @@ from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.types.programs import PlanProgram
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.plan.workloads.images import ownership_assumptions
 from multicast_harness._internal.site.cluster import Transport
 
 _MAX_LINKS = 40
@@ -39,9 +40,15 @@ def prepare_images(
     if problems := (*_missing_commands(plan, prepared), *_missing_tools(plan, prepared)):
         raise ScenarioError(tuple(dict.fromkeys(problems)))
     _check_transports(plan, prepared)
-    digests = {name: image.digest for name, image in prepared.items()}
-    recorded = tuple(replace(image, digest=digests.get(image.name, "")) for image in plan.images)
-    return replace(plan, images=recorded), prepared
+    plan = replace(plan, images=tuple(_as_prepared(image, prepared.get(image.name)) for image in plan.images))
+    assumptions = dict.fromkeys((*plan.assumptions, *ownership_assumptions(plan)))
+    return replace(plan, assumptions=tuple(assumptions)), prepared
+
+
+def _as_prepared(image: PlanImage, prepared: PreparedImage | None) -> PlanImage:
+    if prepared is None:
+        return replace(image, digest="")
+    return replace(image, digest=prepared.digest, lacks_owners=prepared.uid != 0 and os.geteuid() != 0)
 
 
 def report_preparation(listen: Listener, key: str) -> Callable[[str], None]:

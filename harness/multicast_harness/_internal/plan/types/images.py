@@ -17,3 +17,5 @@ class PlanImage:
     line: int
     digest: str = optional("")
     """The digest of the contents. It is empty until the image has been prepared for a lab."""
+    lacks_owners: bool = optional(False)
+    """Whether the image has an unprivileged user, and lost the owners of its files when it was prepared."""

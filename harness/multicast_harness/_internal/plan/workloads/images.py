@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.name_matching import format_names
@@ -12,10 +12,12 @@ from multicast_harness._internal.plan.types.images import PlanImage
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
 from multicast_harness._internal.plan.types.programs import ProgramOperation
+from multicast_harness._internal.plan.workloads.real_programs import installed_clusters
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.model import Scenario
 
-_STARTING = frozenset({ActionKind.BOOT, ActionKind.START_COROSYNC, ActionKind.RESTART_COROSYNC})
+_COROSYNC = "corosync"
+_COROSYNC_STARTS = frozenset({ActionKind.START_COROSYNC, ActionKind.RESTART_COROSYNC})
 
 
 def plan_images(variant: LoadedVariant, mistakes: ErrorCollector) -> tuple[PlanImage, ...]:
@@ -52,8 +54,12 @@ def image_assumptions(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption
         )
     if plan.expectations:  # otherwise, a test or a user may start the programs
         for index, action in enumerate(plan.actions):
-            if action.image and not _starts_software(plan, action, plan.actions[index + 1 :]):
-                yield unused_install(plan, action)
+            if not action.image:
+                continue
+            started = _started_software(plan, action, plan.actions[index + 1 :])
+            outdated = _daemons(plan, action.target) - started
+            if outdated or not started:
+                yield unused_install(plan, action, outdated)
     for tool in plan.tools:
         hosts = [host for host in (*tool.parties, *tool.helpers) if plan.images_of(host)]
         if hosts and tool.made is Made.NATIVE:
@@ -65,19 +71,47 @@ def image_assumptions(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption
             yield AssumptionCode.IMAGE.assumption(file=str(where.file), line=where.line, reason=reason)
 
 
-def unused_install(plan: Plan, install: Action) -> Assumption:
-    """Return the assumption for an ``install`` step after which no program starts on its host."""
-    reason = (
-        f"{install.target} does not run the image {install.image}, because no program starts after the step"
-    )
+def ownership_assumptions(plan: Plan) -> Iterator[Assumption]:
+    """Yield an assumption for each image whose user may access files that belong to other users."""
+    for image in plan.used_images:
+        if image.lacks_owners:
+            reason = (
+                f"all files of the image {image.name} belong to its user, so wrong permissions go unnoticed; "
+                "run the lab as root"
+            )
+            yield AssumptionCode.IMAGE.assumption(file=str(plan.file), line=image.line, reason=reason)
+
+
+def unused_install(plan: Plan, install: Action, outdated: Collection[str]) -> Assumption:
+    """Return the assumption for an ``install`` step after which the ``outdated`` programs do not restart.
+
+    Without such programs, the assumption states that no program starts after the step.
+    """
+    subject = f"{format_names(sorted(outdated))} on {install.target}" if outdated else install.target
+    reason = f"the image {install.image} is not tested with {subject}; add a restart after the step"
     return AssumptionCode.IMAGE.assumption(
         file=str(plan.file), line=install.line, text=install.text, reason=reason
     )
 
 
-def _starts_software(plan: Plan, install: Action, later: Sequence[Action]) -> bool:
-    """Return whether a host starts a program after an ``install`` step, and before its next such step."""
+def _daemons(plan: Plan, node: str) -> set[str]:
+    """Return the names of the programs that keep running on a node."""
+    names = set()
+    for program in plan.programs:
+        if program.host == node and program.autostart and not program.may_exit:
+            names.add(program.name)
+    for cluster in installed_clusters(plan):
+        if any(plan.host(name).owner == node for name in cluster.hosts):
+            names.add(_COROSYNC)
+    return names
+
+
+def _started_software(plan: Plan, install: Action, later: Sequence[Action]) -> set[str]:
+    """Return the programs that a host starts after an ``install`` step, and before its next such step."""
     hosts = {host.name for host in plan.interfaces_of(install.target)}
+    at_boot = {program.name for program in plan.programs if program.host in hosts and program.autostart}
+    at_boot.update(tool.program for tool in plan.tools if hosts.intersection((*tool.parties, *tool.helpers)))
+    started = set()
     until_s = plan.duration_s
     for action in later:
         if action.target not in hosts:
@@ -85,11 +119,15 @@ def _starts_software(plan: Plan, install: Action, later: Sequence[Action]) -> bo
         if action.image:
             until_s = action.at_s
             break
-        if action.kind in _STARTING or (
-            action.program and action.program.operation is ProgramOperation.START
-        ):
-            return True
-    first_starts_s = [plan.host(install.target).starts_s]
+        if action.kind is ActionKind.BOOT:
+            started |= at_boot
+        elif action.kind in _COROSYNC_STARTS:
+            started.add(_COROSYNC)
+        elif action.program and action.program.operation is ProgramOperation.START:
+            started.add(action.program.name)
+    if install.at_s <= plan.host(install.target).starts_s < until_s:
+        started |= at_boot
     for tool in plan.tools:
-        first_starts_s += map(tool.start_of, hosts.intersection(tool.parties))
-    return any(install.at_s <= start_s < until_s for start_s in first_starts_s)
+        if any(install.at_s <= tool.start_of(host) < until_s for host in hosts.intersection(tool.parties)):
+            started.add(tool.program)
+    return started

@@ -17,7 +17,12 @@ from pathlib import Path
 from typing import TypeVar
 
 from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import NodeReset, ProgramStarted, StepExecuted
+from multicast_harness._internal.analysis.observations.model import (
+    NodeReset,
+    ProgramExited,
+    ProgramStarted,
+    StepExecuted,
+)
 from multicast_harness._internal.analysis.observations.program_log import (
     describe_activity,
     format_status,
@@ -41,7 +46,7 @@ from multicast_harness._internal.name_matching import resolve_name
 from multicast_harness._internal.plan.live_steps import LiveScenario, all_link_ends
 from multicast_harness._internal.plan.types.model import ExpectProgram, Origin, PlanHost
 from multicast_harness._internal.plan.types.programs import ProgramCheck
-from multicast_harness._internal.plan.workloads.images import unused_install
+from multicast_harness._internal.plan.workloads.images import ownership_assumptions, unused_install
 from multicast_harness._internal.reporting.results import Result, save_test_result
 from multicast_harness._internal.scenario.loader import LoadedVariant, load
 from multicast_harness._internal.scenario.model import Environment
@@ -240,20 +245,26 @@ class Lab:
             until_s=plan.duration_s,
         )
         defaults = Selector(History(self._session.records, plan)).assumptions(whole_test)
-        return (*plan.assumptions, *ignored, *defaults, *self._unused_installs())
+        images = (*ownership_assumptions(plan), *self._unused_installs())
+        return tuple(dict.fromkeys((*plan.assumptions, *ignored, *defaults, *images)))
 
     def _unused_installs(self) -> Iterator[Assumption]:
-        """Yield an assumption for each node that has started no program since its last ``install`` step."""
+        """Yield an assumption for each node that has not restarted its programs since an ``install`` step."""
         plan = self._session.plan
-        installs = {action.text: action for action in plan.actions if action.image}
-        unused = {}
-        for record in self._session.records:
-            if isinstance(record, StepExecuted) and record.text in installs:
-                unused[installs[record.text].target] = installs[record.text]
-            elif isinstance(record, ProgramStarted):
-                unused.pop(record.host, None)
-        for action in unused.values():
-            yield unused_install(plan, action)
+        last_installs = {action.target: action for action in plan.actions if action.image}
+        for node, install in last_installs.items():
+            running: set[str] = set()
+            started: set[str] = set()
+            for record in self._session.records:
+                if isinstance(record, StepExecuted) and record.text == install.text:
+                    started.clear()
+                elif isinstance(record, ProgramStarted) and record.host == node:
+                    running.add(record.program)
+                    started.add(record.program)
+                elif isinstance(record, ProgramExited) and record.host == node:
+                    running.discard(record.program)
+            if running - started or not started:
+                yield unused_install(plan, install, running - started)
 
     def do(self, *steps: str, **step: object) -> None:
         """Execute a timeline step now, as in ``do(link_down="n3")``. Raises StepError if it is invalid.
