@@ -113,6 +113,9 @@ def test_nodes_have_separate_writable_copies_of_an_image(lab, project):
     assert shell(n1, "echo /usr/bin/* /run/app/* /run/ap*") == "/usr/bin/* /run/app/* /run/app"
     assert f"{n1.address} n1" in shell(web, "cat /etc/names")
     assert web.start(private=["/data"]).wait(within=20) == 0
+    writer = web.start("sh", "-ec", ": > /etc/app/saved", files={"/etc/app/conf": ""})
+    assert writer.wait(within=20) == 0
+    assert shell(web, f"echo own > {web.folder}/out; cat {web.folder}/out") == "own"
     with pytest.raises(ProgramStartError, match="python3"):
         web.start("python3")
     cached = sorted((project / "cache").rglob("version"))

@@ -17,7 +17,7 @@ from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.common.programs import DATE_VARIABLE
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.paths import relative_path
-from multicast_harness._internal.errors import ArgumentError, HostError, ScenarioError
+from multicast_harness._internal.errors import ArgumentError, HostError, ImageError, ScenarioError
 from multicast_harness._internal.pytest_plugin.host_errors import may_skip, with_pytest_remedy
 from multicast_harness._internal.pytest_plugin.lab_results import (
     attach,
@@ -132,7 +132,7 @@ def reporting_errors(config: pytest.Config) -> Iterator[None]:
         if error.parameter != "pcap":
             raise
         raise pytest.fail.Exception(f"{_PCAP}: {error}", pytrace=False) from None
-    except (ScenarioError, backends.UnknownBackendError) as error:
+    except (ImageError, ScenarioError, backends.UnknownBackendError) as error:
         raise pytest.fail.Exception(str(error), pytrace=False) from None
 
 

@@ -84,6 +84,9 @@ class Node:
         """A directory in the run folder that both the test and the node's programs can read and write."""
         folder = self._session.folder.path.resolve() / "nodes" / self.name
         folder.mkdir(parents=True, exist_ok=True)
+        if self._image and os.geteuid() == 0:  # without root, the caller's files belong to the image's user
+            image = self._session.images[self._image]
+            os.chown(folder, image.uid, image.gid)
         return folder
 
     def start(

@@ -165,12 +165,13 @@ class _Disk:
             os.chown(directory, *self.image.process.owner)
 
     def add_file(self, file: Path, content: bytes) -> None:
-        """Create or replace a private file. In an image, a new file belongs to the image's user."""
-        is_new = not file.exists()
+        """Create or replace a private file. In an image, new files and folders belong to its user."""
+        created = [path for path in (file, *file.parents) if not path.exists()]
         self.mounts.add_file(file, content)
         self.files[file] = content
-        if is_new and self.image is not None:
-            os.chown(file, *self.image.process.owner)
+        if self.image is not None:
+            for path in created:
+                os.chown(path, *self.image.process.owner)
 
 
 class _Init:

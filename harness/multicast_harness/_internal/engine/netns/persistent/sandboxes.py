@@ -149,7 +149,8 @@ class Sandboxes:
         self.enter(request.host, network)
         result, _ = self._process.ask(request, streams)
         if isinstance(result, str):
-            raise ProgramStartError(f"cannot start {request.program} on {request.host}: {result}")
+            place = "in the image of" if self.image_of(request.host) else "on"
+            raise ProgramStartError(f"cannot start {request.program} {place} {request.host}: {result}")
         return result
 
     def signal(self, group: int, number: int) -> None:
