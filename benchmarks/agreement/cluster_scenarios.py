@@ -18,8 +18,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
+from multicast_harness._internal.analysis.verdicts.crashes import RING_MERGE
 from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.analysis.verdicts.ring_merges import RING_MERGE
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.pool import Pool
 from multicast_harness._internal.engine.runner.predict import predict

@@ -6,7 +6,7 @@ import pytest
 from multicast_harness._internal.analysis.observations.cluster_startup import count_startup_messages
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import ClusterFormed
-from multicast_harness._internal.analysis.verdicts.ring_merges import RING_MERGE
+from multicast_harness._internal.analysis.verdicts.crashes import RING_MERGE
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.plan.build import build_all

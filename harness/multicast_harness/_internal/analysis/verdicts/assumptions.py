@@ -13,10 +13,10 @@ from typing import TYPE_CHECKING
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import ClusterLost
 from multicast_harness._internal.analysis.observations.program_groups import groups_of_programs
+from multicast_harness._internal.analysis.verdicts.crashes import merge_assumptions
 from multicast_harness._internal.analysis.verdicts.host_load import end_time_s
 from multicast_harness._internal.analysis.verdicts.paths import networks_until
 from multicast_harness._internal.analysis.verdicts.reassembly import reassembly_assumptions
-from multicast_harness._internal.analysis.verdicts.ring_merges import merge_assumptions
 from multicast_harness._internal.analysis.verdicts.vendor_defaults import Domain, Evaluated
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.net.protocols.dialect import Dialect
