@@ -490,6 +490,7 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
     "engine.runner.load": {
         "ALONE_DELIVERIES_A_SECOND": "EXCLUSIVE_DELIVERIES_PER_SECOND",
         "ALONE_HOSTS": "EXCLUSIVE_HOSTS",
+        "CpuLoad": "_cpu_load:CpuLoad",
         "DELIVERIES_A_PLACE": "DELIVERIES_PER_SLOT",
         "EFFORT": "COST_FACTORS",
         "HOSTS_A_PLACE": "HOSTS_PER_SLOT",

@@ -21,6 +21,8 @@ INTERFACE_UP = re.compile(r"The network interface \[\S+\] is now up")
 
 TOKEN_LOST = re.compile(r"A processor failed")
 RECEIVE_FAILED = re.compile(r"FAILED TO RECEIVE")
+NOT_SCHEDULED = re.compile(r"Corosync main process was not scheduled (?:\(@\d+\) )?for (?P<ms>\d{1,12})")
+PAUSE_DETECTED = re.compile(r"Process pause detected for (?P<ms>\d{1,12}) ms")
 CANNOT_FORM = re.compile(r"Totem is unable to form a cluster")
 MEMBERSHIP = re.compile(
     r"A new membership \((?P<ring>[0-9A-Fa-f.:]{1,70})\) was formed\. Members"

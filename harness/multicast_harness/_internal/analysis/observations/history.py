@@ -316,7 +316,8 @@ class History:
     def impaired_until(self, at_s: float) -> tuple[HostDisturbance, ...]:
         """Return the packet drops and scheduling delays that occurred on the test host up to ``at_s``.
 
-        Such events are recorded with a delay, so the result also includes slightly later records.
+        Such events are recorded with a delay, so the result also includes slightly later records. A
+        stall is recorded when it ends, but counts from its start.
         """
         told_s = at_s + REPORTED_EVERY_REAL_S * self.plan.speed + self._held_s
-        return tuple(record for record in self.impairments if record.at_s <= told_s)
+        return tuple(record for record in self.impairments if record.at_s - record.late_s <= told_s)

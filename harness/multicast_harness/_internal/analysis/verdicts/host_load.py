@@ -78,11 +78,16 @@ def describe_aborts(records: Iterable[HostDisturbance]) -> str:
     return f"corosync on {phrases.listed(hosts)} crashed in a known start-up race"
 
 
-def lateness_s(history: History, until_s: float, from_s: float = -math.inf) -> float:
-    """Return the test host's worst scheduling delay in a period, in seconds of scenario time."""
-    records = history.impaired_until(until_s)
-    late = (record.late_s for record in records if record.what == "late" and record.at_s >= from_s)
+def lateness_s(history: History, until_s: float) -> float:
+    """Return the worst delay of the lab's own event loop, in seconds of scenario time."""
+    late = (record.late_s for record in history.impaired_until(until_s) if record.what == "late")
     return max(late, default=0.0)
+
+
+def longest_delay_s(history: History, until_s: float, from_s: float = -math.inf) -> float:
+    """Return the worst delay of the lab, a program or a processor in a period, in scenario seconds."""
+    delays = (record.late_s for record in history.impaired_until(until_s) if record.at_s >= from_s)
+    return max(delays, default=0.0)
 
 
 def scheduling_delay(slack_s: float) -> str:

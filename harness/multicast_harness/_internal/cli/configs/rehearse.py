@@ -20,9 +20,11 @@ from multicast_harness._internal.cli.configs.change_options import (
 from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.bundled import InputPath
 from multicast_harness._internal.cli.shared.progress import ProgressLine, announce
+from multicast_harness._internal.cli.shared.site_options import site_options
 from multicast_harness._internal.cli.shared.value_types import Duration
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.output import check_output_folder
+from multicast_harness._internal.scenario.file_names import SUFFIXES
 from multicast_harness._internal.terminal import terminal_width
 
 if TYPE_CHECKING:
@@ -90,6 +92,12 @@ Exit codes:
     help="Also rehearse the way back from each step.",
 )
 @change_options
+@site_options("image")
+@click.option(
+    "--allow-programs",
+    is_flag=True,
+    help="Run the image that a written fix specifies, with your permissions.",
+)
 @click.option(
     "--no-lab", is_flag=True, help="Only predict the steps with the model. This never exits with 0."
 )
@@ -130,7 +138,7 @@ def command(
     from multicast_harness._internal.scenario.loader import SUFFIX  # noqa: PLC0415
     from multicast_harness._internal.workflows.rehearsal.result import SCENARIO, Rehearsal  # noqa: PLC0415
 
-    if scenario is not None and not scenario.name.endswith(SUFFIX):
+    if scenario is not None and not scenario.name.endswith(SUFFIXES):
         raise click.BadParameter(f"the name must end in {SUFFIX}", param_hint="--scenario")
 
     reports = _reports(markdown, junit, html)

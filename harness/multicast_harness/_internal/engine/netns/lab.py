@@ -29,7 +29,10 @@ from multicast_harness._internal.engine.netns.linux.namespaces import inside
 from multicast_harness._internal.engine.netns.network.address_moves import move_address
 from multicast_harness._internal.engine.netns.network.devices import Devices
 from multicast_harness._internal.engine.netns.persistent.live_traffic import Deliveries
+from multicast_harness._internal.engine.netns.persistent.node_power import NodePower
+from multicast_harness._internal.engine.netns.persistent.sandboxes import Sandboxes
 from multicast_harness._internal.engine.netns.recording.clock import Clock, to_microseconds
+from multicast_harness._internal.engine.netns.recording.stalls import StallMonitor
 from multicast_harness._internal.engine.netns.state_files import record_host_states
 from multicast_harness._internal.engine.netns.workloads.bulk import BulkFlow
 from multicast_harness._internal.engine.netns.workloads.capture import Capture
@@ -42,6 +45,7 @@ from multicast_harness._internal.engine.netns.workloads.traffic import Traffic
 from multicast_harness._internal.errors import HarnessError, LabError
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.model import Action, Plan
+from multicast_harness._internal.plan.workloads.real_programs import runs_real_programs
 
 if TYPE_CHECKING:
     from multicast_harness._internal.engine.common.programs import Controller
@@ -105,7 +109,14 @@ class Lab:
         devices.on_reset = self._reopen_sockets
         devices.runs_programs |= bool(plan.programs or options.controller or options.keep)
         self._joining = InitialJoins(plan, devices, self._traffic, self._loop, self._clock, emit)
-        self._tools = Probes(plan, self._loop, self._clock, emit, devices)
+        self._sandboxes = Sandboxes.for_plan(plan, options.programs, options.images)
+        self._power = NodePower(self._sandboxes, self._loop, plan.speed)
+        self._follow_in_sandboxes: Callable[[Action], None] = self._power.follow
+        """Applies an action to the sandboxes. The supervisor of the user's programs takes this task over."""
+        self._stalls = StallMonitor(self._loop, self._clock, emit)
+        self._tools = Probes(
+            plan, self._loop, self._clock, self._stalls.screen, devices, self._mount_namespace
+        )
         self._ears = QuerySniffers(plan, self._loop, self._clock, emit, devices.enter_host)
         self._reassembly = ReassemblyMonitor(plan, self._loop, self._clock, emit, devices.enter_host)
         self._marks = ClusterMarks(plan, devices.enter_host)
@@ -113,7 +124,12 @@ class Lab:
         self._timeline = Timeline(plan, devices, self._traffic, emit, partial(move_address, plan, devices))
         self._programs: ScheduledPrograms | None = None
         self._fencing: FencingDevices | None = None
-        self._followers: list[Callable[[Action], None]] = [self._traffic.follow, self._tools.follow]
+        self._followers: list[Callable[[Action], None]] = [
+            self._traffic.follow,
+            self._tools.follow,
+            self._stalls.follow,
+            self._update_sandboxes,
+        ]
         """The functions that apply each executed action to the streams, programs and fencing devices."""
 
     def __enter__(self) -> Self:
@@ -148,6 +164,7 @@ class Lab:
         self._marks.install()
         self._stack.callback(self._traffic.close)
         self._traffic.open(sends=self._options.controller is None)
+        self._stack.callback(self._sandboxes.close)
         self._stack.callback(self._tools.close)
         self._tools.open()
         if self._plan.programs:
@@ -169,6 +186,7 @@ class Lab:
         """
         self._phase("settle")
         self._stack.enter_context(raised_priority(self._devices.programs()))
+        self._stalls.watch_processors(self._options.stall_log)
         began_s = self._loop.now()
         carriers = self._plan.carriers
         if carriers:  # the overlay must exist before any querier starts on it
@@ -207,6 +225,8 @@ class Lab:
         self._tools.start()
         if self._programs is not None:
             self._programs.start()
+        if runs_real_programs(self._plan) or self._devices.programs():
+            self._stalls.watch_programs(self._devices.namespaces, self._has_paused_program)
         # Timers that became due during the set-up fire first. Their delay does not concern any step.
         self._loop.call_at(self._clock.real(0.0), self._report_lateness)
         for action in self._plan.actions:
@@ -226,6 +246,7 @@ class Lab:
             connections.finish()
         self._devices.catch_up()
         self._drain_frames()
+        self._stalls.finish()
         self._report_queues(math.inf)
         record_host_states(self._plan, self._options, self._devices.enter_host)
 
@@ -245,6 +266,7 @@ class Lab:
         self.rest()
         lockstep = Lockstep(
             self._plan,
+            self._power,
             self._options.programs,
             self._devices.namespaces(),
             self._executor_for,
@@ -253,8 +275,9 @@ class Lab:
             self._emit,
         )
         self._stack.callback(lockstep.close)
-        self._followers.append(lockstep.follow)
-        lockstep.serve(controller)
+        self._follow_in_sandboxes = lockstep.follow
+        self._stalls.watch_programs(self._devices.namespaces, lockstep.has_paused_program)
+        lockstep.serve(controller, on_flush=self._report_delays)
 
     def hold(self) -> None:
         """Keep the lab running and serve user commands until a user interrupts the lab."""
@@ -264,10 +287,11 @@ class Lab:
 
             parts = self._devices, self._traffic, self._deliveries, self._loop, self._clock
             allowed = self._options.allow_host_control
-            held = LabDaemon(keep, self._plan, *parts, self._emit, allow_host_control=allowed)
+            held = LabDaemon(
+                keep, self._plan, *parts, self._emit, power=self._power, allow_host_control=allowed
+            )
             self._stack.callback(held.close)
-            if self._programs is not None:
-                held.on_action = self._programs.follow
+            held.on_action = self._update_sandboxes
             held.open()
         self._phase("hold", self._devices.nsenter_commands())
         self._loop.run_until(float("inf"))
@@ -285,6 +309,9 @@ class Lab:
     def _act(self, action: Action) -> None:
         self._execute_step(action, late_s=max(0.0, self._clock.now() - action.at_s))
 
+    def _has_paused_program(self, host: str) -> bool:
+        return self._programs is not None and self._programs.has_paused_program(host)
+
     def _executor_for(self, plan: Plan) -> Callable[[Action], None]:
         move = partial(move_address, plan, self._devices)
         self._timeline = Timeline(plan, self._devices, self._traffic, self._emit, move)
@@ -297,6 +324,13 @@ class Lab:
         self._timeline.carry_out(action, late_s)
         for follow in self._followers:
             follow(action)
+
+    def _update_sandboxes(self, action: Action) -> None:
+        self._follow_in_sandboxes(action)
+
+    def _mount_namespace(self, host: str) -> int:
+        owner = self._plan.host(host).owner
+        return self._sandboxes.mount_namespace(owner, self._devices.namespaces()[owner])
 
     def _start_bulk(self) -> None:
         for planned in self._plan.bulk:
@@ -346,6 +380,7 @@ class Lab:
             raise LabError("this lab has not been allowed to run the programs of the scenario")
         self._programs = ScheduledPrograms(
             self._plan,
+            self._power,
             self._options.programs,
             self._devices.namespaces(),
             self._loop,
@@ -353,7 +388,7 @@ class Lab:
             self._emit,
         )
         self._stack.callback(self._programs.close)
-        self._followers.append(self._programs.follow)
+        self._follow_in_sandboxes = self._programs.follow
 
     def _propagate_frames(self) -> None:
         """Forward the frames that are in transit until the network is quiet.
@@ -401,6 +436,11 @@ class Lab:
         if drops > self._backlog_drops:
             lost, self._backlog_drops = drops - self._backlog_drops, drops
             self._emit(HostDisturbance(at_s=self._clock.now(), what="backlog", count=lost))
+        self._stalls.report_processors()
+        self._report_lateness()
+
+    def _report_delays(self) -> None:
+        self._stalls.flush()
         self._report_lateness()
 
     def _report_lateness(self) -> None:

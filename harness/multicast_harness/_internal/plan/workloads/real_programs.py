@@ -1,0 +1,23 @@
+"""Find the parts of a plan that run as separate processes, whose timers a lab does not control."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from multicast_harness._internal.plan.types.implementations import Made
+from multicast_harness._internal.plan.types.model import Plan
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+
+
+def runs_real_programs(plan: Plan) -> bool:
+    """Return whether a plan runs user programs or installed tools."""
+    return bool(plan.programs) or any(tool.made is Made.SYSTEM for tool in plan.tools)
+
+
+def installed_clusters(plan: Plan) -> list[PlanCorosync]:
+    """Return the clusters that run the installed corosync."""
+    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
+
+    return [tool for tool in plan.tools if isinstance(tool, PlanCorosync) and tool.made is Made.SYSTEM]
