@@ -6,6 +6,8 @@ from collections.abc import Collection
 from dataclasses import dataclass, fields
 
 NO_FENCING = "none"
+MULTICAST_WORKS, MULTICAST_LOST = "works", "lost"
+MULTICAST_STATES = (MULTICAST_WORKS, MULTICAST_LOST)
 FLAGS = {
     "platform": "--platform",
     "vlan": "--vlan",
@@ -13,6 +15,7 @@ FLAGS = {
     "fencing": "--fencing",
     "flows": "--flow",
     "ignore_needs": "--ignore-need",
+    "multicast": "--multicast",
 }
 """The command-line flag of each option. The keys are also the parameter names of the Python API."""
 PLATFORM_PROFILES = {
@@ -46,6 +49,7 @@ class SiteOptions:
 
     ``vlan`` is the cluster's VLAN. ``profile`` lists measured profiles as ``[SWITCH=]FILE``. ``fencing`` is a
     policy or ``NO_FENCING``. ``flows`` adds needs, and ``ignore_needs`` names the needs to leave out.
+    ``multicast`` is one of ``MULTICAST_STATES``, and states whether the cluster's multicast arrives today.
     """
 
     platform: str = ""
@@ -54,6 +58,7 @@ class SiteOptions:
     fencing: str | None = None
     flows: tuple[str, ...] = ()
     ignore_needs: tuple[str, ...] = ()
+    multicast: str | None = None
 
     @property
     def specified(self) -> list[str]:

@@ -130,10 +130,15 @@ def test_diagnosis_passes_its_options_to_the_written_fix() -> None:
     arguments = ["diagnose", "old", "--no-lab", "--within", "60", "--fencing", "sbd", "--ignore-need", "api"]
     Path(PROFILE).write_text(SHORT_MEMBERSHIP.replace("90s", "280s"))
 
-    cli.execute([*arguments, "--profile", PROFILE, "--write-fix", "fix"])
+    cli.execute([*arguments, "--profile", PROFILE, "--multicast", "lost", "--write-fix", "fix"])
 
     stored = json.loads(Path("fix/mcast-fix.json").read_text())["options"]
-    assert stored == {"profile": [f"mcast-profiles/{PROFILE}"], "fencing": "sbd", "ignore_needs": ["api"]}
+    assert stored == {
+        "profile": [f"mcast-profiles/{PROFILE}"],
+        "fencing": "sbd",
+        "ignore_needs": ["api"],
+        "multicast": "lost",
+    }
 
 
 @pytest.mark.parametrize("fencing", [None, "sbd"])
@@ -171,7 +176,14 @@ def test_fix_without_options_has_the_first_format() -> None:
 
 @pytest.mark.parametrize(
     "options",
-    [{"fencing": "stonith"}, {"flows": "tcp"}, {"colour": "red"}, ["fencing"], {"profile": ["gone"]}],
+    [
+        {"fencing": "stonith"},
+        {"multicast": "maybe"},
+        {"flows": "tcp"},
+        {"colour": "red"},
+        ["fencing"],
+        {"profile": ["gone"]},
+    ],
 )
 def test_invalid_stored_options_are_rejected(options: object) -> None:
     write_port_fix(SiteOptions(fencing="sbd"))

@@ -11,7 +11,7 @@ from multicast_harness._internal.cli import _COMMANDS, cli
 from multicast_harness._internal.cli.shared.site_options import site_options
 from multicast_harness._internal.site_options import FLAGS, SiteOptions
 
-NO_NEEDS = dict.fromkeys(("flows", "ignore_needs"), "it evaluates expectations instead of needs")
+NO_NEEDS = dict.fromkeys(("flows", "ignore_needs", "multicast"), "it evaluates expectations instead of needs")
 ALL_VLANS = {"vlan": "it evaluates all VLANs"}
 EXEMPTIONS = {
     "import": NO_NEEDS,

@@ -54,6 +54,7 @@ def check_change(  # noqa: PLR0913  one parameter for each option
     require_healthy: bool = False,
     flows: Sequence[str] = (),
     ignore_needs: Sequence[str] = (),
+    multicast: str | None = None,
     strict: bool = False,
     fencing: str | None = None,
     lab: bool | None = None,
@@ -80,6 +81,7 @@ def check_change(  # noqa: PLR0913  one parameter for each option
     those of a written fix. ``vlan`` restricts the check to one VLAN. Otherwise, if the input has a
     corosync.conf, the cluster's needs are evaluated before and after the change. ``accept_degraded`` accepts
     a loss of redundancy. With ``require_healthy``, a fault that the change leaves in place fails too.
+    The site option ``multicast`` states that the cluster's multicast "works" today, or is "lost".
 
     ``on_progress`` receives a description of each step, and ``on_inputs`` receives the files that were read,
     before the simulation starts. Raises HarnessError if the input cannot be read.
@@ -89,9 +91,15 @@ def check_change(  # noqa: PLR0913  one parameter for each option
         if path is not None and not path.exists():
             raise ArgumentError(parameter, f"{path} does not exist")
     given = parse_site_options(
-        platform=platform, profile=profile, fencing=fencing, flows=flows, ignore_needs=ignore_needs
+        platform=platform,
+        profile=profile,
+        fencing=fencing,
+        flows=flows,
+        ignore_needs=ignore_needs,
+        multicast=multicast,
     )
-    if vlan is not None and need_options(given, require_healthy=require_healthy) != NeedOptions():
+    has_need_options = need_options(given, require_healthy=require_healthy) != NeedOptions()
+    if vlan is not None and (has_need_options or multicast):
         raise ArgumentError("vlan", "the needs of the cluster are not evaluated for a single VLAN")
     options, option_notes = complete_options(given, old, new)
     needs = replace(need_options(options, require_healthy=require_healthy), order_check=check_order)

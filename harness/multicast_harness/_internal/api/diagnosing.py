@@ -29,6 +29,7 @@ def diagnose_case(  # noqa: PLR0913  one parameter for each option
     profile: Iterable[FilePath] | FilePath = (),
     fencing: str | None = None,
     ignore_needs: Iterable[str] | str = (),
+    multicast: str | None = None,
     on_progress: Callable[[str], None] = lambda _: None,
     on_preliminary: Callable[[Case], None] = lambda _: None,
 ) -> Case:
@@ -39,6 +40,7 @@ def diagnose_case(  # noqa: PLR0913  one parameter for each option
     ``ignore_needs`` are site options. ``within_s`` limits the processor time for the predictions, and 0 skips
     the model. If ``lab`` is true and the model verifies no fix, the site is restored in a replica.
     ``lab_within_s`` limits the experiments on it, by default to 300 s in virtual time and 1,200 s otherwise.
+    The site option ``multicast`` applies only to the procedure of the fix and to its later checks.
 
     ``on_progress`` receives a description of the current activity. ``on_preliminary`` receives the result of
     the rules and the model before the first lab starts. Raises HarnessError if an option is invalid, or a
@@ -49,14 +51,20 @@ def diagnose_case(  # noqa: PLR0913  one parameter for each option
             raise ArgumentError(name, "the time limit must be a number of seconds, zero or greater")
     all_flows = as_strings(flows)
     needs = [flow for flow in all_flows if flow.strip().lower().startswith(_NEED_PREFIXES)]
-    multicast = tuple(parse_flow(flow) for flow in all_flows if flow not in needs)
+    groups = tuple(parse_flow(flow) for flow in all_flows if flow not in needs)
     options = parse_site_options(
-        platform=platform, vlan=vlan, profile=profile, fencing=fencing, flows=needs, ignore_needs=ignore_needs
+        platform=platform,
+        vlan=vlan,
+        profile=profile,
+        fencing=fencing,
+        flows=needs,
+        ignore_needs=ignore_needs,
+        multicast=multicast,
     )
     site = load_site(as_strings(files), options, skip_damaged=True)
     if options.profile:
         site.measured = assign_profiles(options.profile, site.switches)
-    site = replace(site, flows=multicast)
+    site = replace(site, flows=groups)
     return diagnose_site(
         site,
         within_s=within_s,

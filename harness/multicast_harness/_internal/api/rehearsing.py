@@ -43,6 +43,7 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     fencing: str | None = None,
     flows: Sequence[str] = (),
     ignore_needs: Sequence[str] = (),
+    multicast: str | None = None,
     accept: Sequence[str] = (),
     accept_loss: Sequence[str] = (),
     accept_degraded: bool = False,
@@ -76,7 +77,12 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
             raise ArgumentError(parameter, f"{path} does not exist")
     before, planned = Path(old), None if new is None else Path(new)
     given = parse_site_options(
-        platform=platform, profile=profile, fencing=fencing, flows=flows, ignore_needs=ignore_needs
+        platform=platform,
+        profile=profile,
+        fencing=fencing,
+        flows=flows,
+        ignore_needs=ignore_needs,
+        multicast=multicast,
     )
     site_options, notes = complete_options(given, before, planned)
     options = need_options(site_options, require_healthy=True)

@@ -9,7 +9,12 @@ from multicast_harness._internal.api.scenarios import FilePath
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.plan.types.fencing import FencingKind
 from multicast_harness._internal.scenario.source import closest
-from multicast_harness._internal.site_options import NO_FENCING, SiteOptions, resolve_platform
+from multicast_harness._internal.site_options import (
+    MULTICAST_STATES,
+    NO_FENCING,
+    SiteOptions,
+    resolve_platform,
+)
 
 FENCING_POLICIES = (*(kind.value for kind in FencingKind), NO_FENCING)
 
@@ -22,14 +27,17 @@ def parse_site_options(
     fencing: str | None = None,
     flows: Iterable[str] | str = (),
     ignore_needs: Iterable[str] | str = (),
+    multicast: str | None = None,
 ) -> SiteOptions:
-    """Return the site options. Raises ArgumentError for an unknown platform or fencing policy."""
+    """Return the site options. Raises ArgumentError for an unknown platform, policy or state."""
     platform = platform and resolve_platform(platform, platform_names())
     if platform and platform not in platform_names():
         raise ArgumentError("platform", f"unknown platform {platform!r}{closest(platform, platform_names())}")
     if fencing is not None and fencing not in FENCING_POLICIES:
         message = f"unknown fencing policy {fencing!r}; use one of {', '.join(FENCING_POLICIES)}"
         raise ArgumentError("fencing", message)
+    if multicast is not None and multicast not in MULTICAST_STATES:
+        raise ArgumentError("multicast", f"unknown state {multicast!r}; use {' or '.join(MULTICAST_STATES)}")
     return SiteOptions(
         platform=platform or "",
         vlan=vlan,
@@ -37,6 +45,7 @@ def parse_site_options(
         fencing=fencing,
         flows=tuple(as_strings(flows)),
         ignore_needs=tuple(as_strings(ignore_needs)),
+        multicast=multicast,
     )
 
 

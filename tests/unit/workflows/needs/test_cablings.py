@@ -108,8 +108,9 @@ def test_single_card_is_not_guessed_into_the_lag_of_a_bond(tmp_path):
     assert {before for _, before, _ in result.need_states} == {"healthy"}
 
 
-def test_harm_on_every_possible_port_fails(tmp_path):
-    old = write_site(tmp_path / "old", server_ports() + GATEWAY)
+@pytest.mark.parametrize("count", [3, 5])
+def test_harm_on_every_possible_port_fails(tmp_path, count):
+    old = write_site(tmp_path / "old", server_ports(count) + GATEWAY)
 
     assert predict(old, None, "restart sw1")[0] == "failed"
 
@@ -270,13 +271,13 @@ def test_querier_on_a_missing_switch_does_not_fail_maintenance(tmp_path):
 
 
 @pytest.mark.slow
-def test_unverified_default_does_not_fail_maintenance_but_a_wrong_repair_fails(tmp_path):
+def test_missing_querier_fails_maintenance_and_a_wrong_repair(tmp_path):
     querier = "set protocols igmp interface vlan.20 version 2\n"
     layout = shutil.copytree(LAYOUTS / "pve5-multicast", tmp_path / "layout")
     old = edited_copy(layout, "old", ("ex2200.conf", querier, ""))
     wrong_repair = edited_copy(layout, "new", ("ex2200.conf", querier, querier.replace("20", "30")))
 
-    assert predict(old, None, "restart pve2")[0] == "question"
+    assert predict(old, None, "restart pve2")[0] == "failed"
     assert predict(old, wrong_repair)[0] == "failed"
 
 

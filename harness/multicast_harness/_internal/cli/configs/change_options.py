@@ -50,7 +50,7 @@ def change_options(command: _F) -> _F:
     """Add the site options, and the options for accepted findings and for reports."""
     for option in reversed(_OPTIONS):
         command = option(command)
-    return site_options("platform", "profile", "fencing", "flows", "ignore_needs")(command)
+    return site_options("platform", "profile", "fencing", "flows", "ignore_needs", "multicast")(command)
 
 
 @dataclass(frozen=True)

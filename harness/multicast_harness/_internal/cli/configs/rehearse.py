@@ -33,7 +33,8 @@ _HELP = """Rehearse a rollout in a replica of the site, and find an order in whi
 OLD and NEW are folders or archives with corosync.conf and the files of the nodes and switches. The command
 splits their difference into steps, searches for a safe order, and performs it with the installed corosync
 under load and with fencing armed. If the order is safe, it prints a runbook with the commands, the expected
-interruption, a check and the way back for each step. It never contacts a real device.
+interruption, a check and the way back for each step. If a doubt other than --no-lab remains, only --all
+prints the commands. The command never contacts a real device.
 
 The model's prediction appears first, on standard error. If the lab is unavailable, fails or is interrupted,
 the report contains that prediction.

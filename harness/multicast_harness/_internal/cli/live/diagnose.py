@@ -66,7 +66,7 @@ Examples:
 @click.command(name="diagnose", help=_HELP)
 @click.argument("files", type=InputPath(readable=False), metavar="BUNDLE...", nargs=-1, required=True)
 @diagnosed_flow_option(has_needs=True)
-@site_options("platform", "vlan", "profile", "fencing", "ignore_needs")
+@site_options("platform", "vlan", "profile", "fencing", "ignore_needs", "multicast")
 @common.html_option()
 @common.write_scenario_option(
     help="Write a scenario with the fault and the fix as variants, for a verified fix or a hypothesis."

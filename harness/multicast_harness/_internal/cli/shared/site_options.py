@@ -10,7 +10,7 @@ import click
 from multicast_harness._internal.api.site_options import FENCING_POLICIES, platform_names
 from multicast_harness._internal.cli.shared.value_types import PlatformChoice
 from multicast_harness._internal.site.flows import SYNTAX
-from multicast_harness._internal.site_options import FLAGS
+from multicast_harness._internal.site_options import FLAGS, MULTICAST_STATES
 
 _F = TypeVar("_F", bound=Callable[..., object])
 _NEED_SYNTAX = "tcp|udp:ADDRESS:PORT[,from=NODE][,size=BYTES]"
@@ -44,6 +44,11 @@ _SETTINGS: dict[str, dict[str, Any]] = {
         "metavar": "NAME",
         "multiple": True,
         "help": "Leave out a need that the site does not have, such as ssh. Can be repeated.",
+    },
+    "multicast": {
+        "type": click.Choice(MULTICAST_STATES),
+        "help": "State whether the cluster's multicast works today, for the check of a change or a fix. "
+        "By default, the switches' profiles decide.",
     },
 }
 

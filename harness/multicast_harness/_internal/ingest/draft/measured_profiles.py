@@ -8,7 +8,7 @@ The draft therefore specifies the platform's default wherever the configuration 
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from itertools import islice
 from pathlib import Path
@@ -251,6 +251,27 @@ def with_selected_default(
         if selected.key not in original:
             for place in places:
                 _set_if_absent(place, selected.key, selected.value)
+    return entries
+
+
+def with_flooding(
+    switches: Mapping[str, Mapping[str, Any]], names: Collection[str], vlans: Collection[int]
+) -> dict[str, Any]:
+    """Return the ``switches`` section of a scenario, in which the named switches flood some VLANs.
+
+    A VLAN in which one of these switches is a querier keeps its snooping.
+    """
+    entries: dict[str, Any] = dict(switches)
+    for vlan in map(str, vlans):
+        by_switch = {}
+        for name, entry in entries.items():
+            if name in names and vlan in entry.get("vlans", ()):
+                by_switch[name] = entry["vlans"][vlan]
+        if any(settings.get("querier") for settings in by_switch.values()):
+            continue
+        for name, settings in by_switch.items():
+            all_vlans = {**entries[name]["vlans"], vlan: {**settings, "snooping": False}}
+            entries[name] = {**entries[name], "vlans": all_vlans}
     return entries
 
 

@@ -135,12 +135,12 @@ def list_next_steps(doubts: Iterable[Doubt]) -> list[NextStep]:
     """Return the steps that together resolve all doubts, with one step for each remedy."""
     selectors_by_remedy: dict[str, list[str]] = {}
     for doubt in doubts:
-        selectors = selectors_by_remedy.setdefault(_remedy(doubt), [])
-        if selector(doubt):
-            selectors.append(selector(doubt))
+        selectors_by_remedy.setdefault(_remedy(doubt), []).append(selector(doubt))
     steps = []
     for remedy, selectors in selectors_by_remedy.items():
-        steps.append(NextStep(remedy=remedy, accept=tuple(dict.fromkeys(selectors))))
+        # If one of the doubts needs the remedy, accepting the others would not lead to a verdict.
+        accept = tuple(dict.fromkeys(selectors)) if all(selectors) else ()
+        steps.append(NextStep(remedy=remedy, accept=accept))
     return steps
 
 

@@ -158,10 +158,13 @@ class NetworkComparison:
         fencing = FencingState.SAFE if self.fencing is None else self.fencing.state
         regression = "a regression" if self.worse else "no regression"
         is_lost = "is lost" if self.is_blind else "is not lost"
+        # A default with which OLD loses traffic too causes no regression, but NEW still depends on it.
+        planned_loss = "some" if self.differences[0].planned.losses else "no"
         clauses = (
             f"the change causes {regression}",
             f"multicast {is_lost} both before and after the change",
             f'the fencing outcome during the change is "{fencing.value}"',
+            f"{planned_loss} traffic is lost after the change",
         )
         return Evaluation(clauses, tuple(self.defaults(can_fence=can_fence)))
 

@@ -129,6 +129,8 @@ class ChangeCheck:
         self._unicast_transport = unicast_transport(clusters)
         self._options = needs or NeedOptions()
         self.needs = check_needs(before, after, fencing, self._options) if vlan is None else None
+        if self.needs is not None:
+            self._today = replace(self._today, flooded_vlans=self.needs.old.setting.flooded_vlans)
 
     def has_vlan(self, vlan: int) -> bool:
         """Whether any switch mentions a VLAN, before or after the change."""
@@ -452,7 +454,8 @@ class ChangeCheck:
         if files is not self._new:  # Some lines have been reverted.
             pairing = without_platform_guesses(pair_devices(self._old, files))
         links = (link.ends for link in self._inventory.cluster.links)
-        return planned_site(pairing.devices, self._old, files, links, self._after)
+        site = planned_site(pairing.devices, self._old, files, links, self._after)
+        return replace(site, flooded_vlans=self._today.flooded_vlans)
 
     @cached_property
     def _networks(self) -> Networks:

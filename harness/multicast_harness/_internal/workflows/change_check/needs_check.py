@@ -19,7 +19,10 @@ from multicast_harness._internal.workflows.needs.cablings.doubts import (
     find_cabling_doubt,
 )
 from multicast_harness._internal.workflows.needs.cablings.search import Alternative, Cablings
-from multicast_harness._internal.workflows.needs.cablings.snooping import question_about_flooding
+from multicast_harness._internal.workflows.needs.cablings.snooping import (
+    advice_for_working_site,
+    question_about_flooding,
+)
 from multicast_harness._internal.workflows.needs.catalogue import list_needs
 from multicast_harness._internal.workflows.needs.cluster_versions import NoClusterError
 from multicast_harness._internal.workflows.needs.delivery import Health
@@ -132,6 +135,11 @@ class NeedsComparison:
     changes: tuple[NeedChange, ...]
     fenced: tuple[str, ...]
     assumptions: tuple[Assumption, ...]
+    nodes: tuple[str, ...] = ()
+    cause: str = ""
+    """The reason why the cluster is not whole after the change."""
+    advice: str = ""
+    """The step for a user whose cluster works, although the model loses its multicast in both versions."""
 
     @property
     def keeps_quorum(self) -> bool:
@@ -156,6 +164,8 @@ class NeedsCheck:
         self.before, self.after = Assessment(self.old), Assessment(self.new)
         self._old_config, self._new_config = self.old.config, self.new.config
         self._validate_ignored_needs()
+        if cablings.old_site.options.multicast and not self._old_config.transport.needs_multicast:
+            raise ArgumentError("multicast", "the cluster does not use multicast today; remove the option")
 
     def _validate_ignored_needs(self) -> None:
         """Raise ArgumentError if the user excludes a need that neither version has."""
@@ -169,7 +179,15 @@ class NeedsCheck:
     def comparison(self) -> NeedsComparison:
         """The needs before and after the change."""
         changes = _need_changes(self.before, self.after)
+        cause = advice = ""
+        if not self.after.membership.is_whole:
+            cause = self.after.cause
+            if self.uses_multicast and not self.cablings.is_start_known:
+                advice = advice_for_working_site(self.old)
         return NeedsComparison(
+            nodes=self.old.setting.nodes,
+            cause=cause,
+            advice=advice,
             changes=tuple(map(self._with_certainty, changes)),
             fenced=self.after.membership.fenced,
             assumptions=(
@@ -308,6 +326,7 @@ def check_needs(old: Site, new: Site, fencing: str | None, options: NeedOptions)
         need_options = {
             "flows": options.flows,
             "ignore_needs": options.ignored,
+            "multicast": old.options.multicast,
             "require_healthy": options.require_healthy,
         }
         for parameter, value in need_options.items():

@@ -8,7 +8,7 @@ from dataclasses import asdict, dataclass
 from functools import cached_property
 from itertools import groupby
 
-from multicast_harness._internal.assumptions import MAX_SHOWN, Assumption, AssumptionCode, summarize
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.site.vlan_ranges import format_vlans
 from multicast_harness._internal.verdict import Claim, Context, Decision, can_hide_failure, decide
@@ -20,6 +20,7 @@ from multicast_harness._internal.workflows.change_check.acceptance import (
     list_next_steps,
     next_step_lines,
 )
+from multicast_harness._internal.workflows.change_check.assumption_list import assumption_lines
 from multicast_harness._internal.workflows.change_check.blame import Culprit
 from multicast_harness._internal.workflows.change_check.check_result import CheckResult
 from multicast_harness._internal.workflows.change_check.cluster_check import ClusterComparison
@@ -49,7 +50,7 @@ from multicast_harness._internal.workflows.needs.delivery_check import (
 )
 
 _MAX_RESPONSIBLE = 10
-_NEEDS = "Needs of the cluster"
+NEEDS_TITLE = "Needs of the cluster"
 _MAX_CUT_OFF = 5
 _MAX_LISTED = 20
 """The maximum number of unverified configuration lines that the report lists without ``--all``."""
@@ -103,6 +104,11 @@ class ChangeReport:
     def needs(self) -> tuple[NeedChange, ...]:
         """Each need of the cluster before and after the change."""
         return () if self.result.needs is None else self.result.needs.changes
+
+    @property
+    def nodes(self) -> tuple[str, ...]:
+        """The nodes of the cluster, if its needs were evaluated."""
+        return () if self.result.needs is None else self.result.needs.nodes
 
     @property
     def failed_needs(self) -> list[NeedChange]:
@@ -262,6 +268,22 @@ class ChangeReport:
         decision = self._decision
         return [] if decision.is_failed else list_next_steps(decision.doubts)
 
+    @property
+    def advice(self) -> str:
+        """The next step after a failure. It is empty for any other result."""
+        if not self._decision.is_failed:
+            return ""
+        advice = "correct the change, and run the command again"
+        if self.failed_needs and self.result.needs is not None and self.result.needs.advice:
+            return f"{advice}; {self.result.needs.advice}"
+        failures = [section for section in self.sections if section.is_failed]
+        if self.losses and len(failures) == 1:
+            selectors = list(dict.fromkeys(loss.selector for loss in self.losses))
+            options = " ".join(f"--accept-loss {shlex.quote(name)}" for name in selectors[:_MAX_LISTED])
+            more = ", and so on" if len(selectors) > _MAX_LISTED else ""
+            return f"{advice}; if the loss is intended, add {options}{more}"
+        return advice
+
     def as_data(self) -> dict[str, object]:
         """Return the report as a JSON document."""
         cluster, needs = self.result.cluster, self.result.needs
@@ -284,6 +306,7 @@ class ChangeReport:
             "unverified": [asdict(item) for item in self.unverified],
             "accepted": [asdict(item) for item in self.accepted],
             "next_steps": [step.as_data() for step in self.next_steps],
+            "advice": self.advice,
             "skipped_vlans": list(self.result.skipped_vlans),
             "notes": list(self.result.notes),
             "assumptions": [assumption.as_data() for assumption in self.result.assumptions],
@@ -295,15 +318,17 @@ class ChangeReport:
             yield f"{section.title}:"
             yield from (f"  {line}" for line in section.lines)
             yield ""
-        has_results = any(section.title != _NEEDS for section in self.sections)
+        has_results = any(section.title != NEEDS_TITLE for section in self.sections)
         if has_results and self.unverified:
             yield "The changes that were not evaluated could cause loss that these results do not show."
         yield from self.notes
-        yield from assumption_lines(self.result.assumptions, show_all=show_all)
+        yield from assumption_lines(self.result.assumptions, self.nodes, show_all=show_all)
         yield from _listing("Accepted without evaluation:", self.accepted, show_all=show_all)
         yield from _listing("Not evaluated:", self.unverified, show_all=show_all)
         if len(self._decision.doubts) > 1:  # The verdict has the step for a single doubt.
             yield from next_step_lines(self.next_steps, show_all=show_all)
+        if self.advice:
+            yield f"Next step: {self.advice}"
         yield self.verdict
 
     @property
@@ -366,7 +391,7 @@ class ChangeReport:
             return ""
         first, *others = self._decision.doubts
         next_step = self.next_steps[0].describe()
-        if self.unverified:
+        if self.unverified and first.code is None:
             count = len(self.unverified)
             changes = "1 change was" if count == 1 else f"{count} changes were"
             if count > 1:
@@ -403,16 +428,6 @@ class ChangeReport:
         if result.is_outage or need.before is None:
             return f"FAILED: {state}"
         return f"FAILED: {state}; no node loses quorum, so --accept-degraded accepts this loss of redundancy"
-
-
-def assumption_lines(assumptions: Sequence[Assumption], *, show_all: bool) -> Iterator[str]:
-    """Yield the section of a text report that lists the assumptions, if there are any."""
-    if assumptions:
-        yield "Assumptions:"
-        lines = list(summarize(assumptions, limit=None if show_all else MAX_SHOWN))
-        if not show_all and len(lines) > MAX_SHOWN:
-            lines[-1] += "; use --all to list them"
-        yield from (f"  {line}" for line in lines)
 
 
 def _loss_verdict(losses: Sequence[ConnectivityLoss]) -> str:
@@ -480,7 +495,7 @@ def _cluster_section(cluster: ClusterComparison, *, is_failed: bool) -> ReportSe
 def _needs_section(needs: NeedsComparison, *, is_failed: bool) -> ReportSection:
     lines = [str(change) for change in needs.changes]
     lines += [f"assumption: {assumption.reason}" for assumption in needs.assumptions]
-    return ReportSection(title=_NEEDS, lines=tuple(lines), is_failed=is_failed, responsible=())
+    return ReportSection(title=NEEDS_TITLE, lines=tuple(lines), is_failed=is_failed, responsible=())
 
 
 def _loss_section(title: str, losses: Sequence[ConnectivityLoss], *, is_failed: bool) -> ReportSection:

@@ -12,7 +12,11 @@ from dataclasses import dataclass, field, replace
 from multicast_harness._internal.ingest.cluster_inputs import choose_cluster
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.evidence import Evidence, HostRules
-from multicast_harness._internal.ingest.draft.measured_profiles import MeasuredSwitch, with_measured_profiles
+from multicast_harness._internal.ingest.draft.measured_profiles import (
+    MeasuredSwitch,
+    with_flooding,
+    with_measured_profiles,
+)
 from multicast_harness._internal.ingest.draft.model import Draft, DraftNode
 from multicast_harness._internal.ingest.draft.network import draft
 from multicast_harness._internal.ingest.draft.progress import named_switches
@@ -61,6 +65,8 @@ class Deployment:
     link: OtherLink | None = None
     """The corosync link whose network ``draft`` builds, or None for the first link."""
     measured: Mapping[str, MeasuredSwitch] = field(default_factory=dict)
+    flooded_vlans: frozenset[int] = frozenset()
+    """The VLANs that the switches flood while they have no querier, whatever their profiles specify."""
     earlier_cluster: ClusterConfig | None = None
     """The cluster configuration before the change, if the change removes or replaces the first link."""
 
@@ -131,7 +137,10 @@ class Deployment:
         """Remove the secrets from a draft, make it a valid scenario, and apply the measured profiles."""
         redacted = redact_draft(raw, self._configurations)
         valid = fit_to_scenario(redacted, self._configurations)
-        return with_measured_profiles(valid, self.measured)
+        settings = {switch.name: switch.settings for switch in valid.switches}
+        settings = with_flooding(settings, self.switches, self.flooded_vlans)
+        switches = tuple(replace(switch, settings=settings[switch.name]) for switch in valid.switches)
+        return with_measured_profiles(replace(valid, switches=switches), self.measured)
 
 
 def _with_filters(device: Device, source: Device) -> Device:

@@ -1,4 +1,4 @@
-"""Give the states of a change a loss of multicast that the archives show, but that no file explains."""
+"""Give the states of a change a reported loss of multicast that no file explains."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import N
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import Delivery
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.cluster import Transport
+from multicast_harness._internal.site_options import MULTICAST_LOST
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.evidence import SiteEvidence, read_evidence
 from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses
@@ -67,13 +68,12 @@ def with_lost_multicast(states: Sequence[SiteState], old: Site) -> tuple[SiteSta
     result would depend on the unknown cause of the loss.
     """
     start, end, *_ = states
-    is_unexplained = (
-        not end.config.transport.needs_multicast
-        and shows_lost_multicast(start, old)
-        and (end.config.transport is Transport.KNET or not _may_be_size_limit(old))
-        and Assessment(start).membership.is_whole
-    )
-    if not is_unexplained:
+    if end.config.transport.needs_multicast or not start.config.transport.needs_multicast:
+        return tuple(states)
+    is_lost = old.options.multicast == MULTICAST_LOST
+    if shows_lost_multicast(start, old):
+        is_lost |= end.config.transport is Transport.KNET or not _may_be_size_limit(old)
+    if not is_lost or not Assessment(start).membership.is_whole:
         return tuple(states)
     setting = replace(start.setting, drops_multicast=True)
     return tuple(replace(state, setting=setting) for state in states)

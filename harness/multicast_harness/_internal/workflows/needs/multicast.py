@@ -54,7 +54,10 @@ from multicast_harness._internal.workflows.needs.membership_filters import (
 )
 from multicast_harness._internal.workflows.needs.multicast_network import describe_network
 from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses
-from multicast_harness._internal.workflows.needs.unknown_queriers import describe_unknown_querier
+from multicast_harness._internal.workflows.needs.unknown_queriers import (
+    describe_misplaced_querier,
+    describe_unknown_querier,
+)
 from multicast_harness._internal.workflows.needs.workload import Workload
 from multicast_harness._internal.workflows.trial import trial_scenario
 
@@ -233,8 +236,9 @@ class MulticastDelivery:
         loss = result.unfiltered.losses.get(pair)
         if loss is not None and loss.breaks_cluster(token_s):
             reason = result.unfiltered.explanation
-            if hint := describe_unknown_querier(self._state, result.members):
-                reason += f"; {hint}"
+            for describe in (describe_misplaced_querier, describe_unknown_querier):
+                if hint := describe(self._state, result.members):
+                    reason += f"; {hint}"
             return ConnectionOutcome(Health.BROKEN, reason), loss.at_s
         loss = result.filtered.losses.get(pair)
         if loss is not None and loss.breaks_cluster(token_s):

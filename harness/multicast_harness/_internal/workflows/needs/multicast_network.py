@@ -11,6 +11,7 @@ from multicast_harness._internal.ingest.draft.hosts import uplinks
 from multicast_harness._internal.ingest.draft.hosts.path import HostPath
 from multicast_harness._internal.ingest.draft.hosts.vlan_bridges import HostBridge, host_bridge
 from multicast_harness._internal.ingest.draft.measured_profiles import (
+    with_flooding,
     with_measured_entries,
     with_selected_default,
 )
@@ -94,6 +95,7 @@ class _NetworkWriter:
         network = self._network
         switches, _ = with_measured_entries(network.switches, self._state.setting.measured)
         switches = with_selected_default(switches, self._state.setting.selected_default)
+        switches = with_flooding(switches, self._state.switches, self._state.setting.flooded_vlans)
         section: dict[str, Any] = {"switches": switches, "links": network.links, "nodes": self._nodes}
         if subnet.version == 4:
             section["subnet"] = str(subnet)

@@ -93,10 +93,12 @@ class RolloutSetting:
     """The profiles that replace the built-in profiles of some switches."""
     selected_default: SelectedDefault | None = None
     """The alternative to an unverified vendor default without which OLD contradicts its evidence."""
+    flooded_vlans: frozenset[int] = frozenset()
+    """The VLANs that the switches flood without a querier, because the user states that OLD works."""
     simulates_snooping: bool = True
     """Whether the needs include the effects of snooping. The change check omits them in its orders."""
     drops_multicast: bool = False
-    """Whether the archives show that the network loses corosync's multicast, although no file explains it."""
+    """Whether the archives or the user report a loss of corosync's multicast that no file explains."""
 
 
 @dataclass(frozen=True, eq=False, kw_only=True)

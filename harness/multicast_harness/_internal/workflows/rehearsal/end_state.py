@@ -2,21 +2,29 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
 from multicast_harness._internal.engine.batch.coordinator import Batch
+from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.workflows.change_check.check_result import CheckResult
 from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 from multicast_harness._internal.workflows.change_check.load_check import Loader, check_loading
 from multicast_harness._internal.workflows.change_check.needs_check import NeedOptions
-from multicast_harness._internal.workflows.change_check.report import ChangeReport
+from multicast_harness._internal.workflows.change_check.report import NEEDS_TITLE, ChangeReport
 from multicast_harness._internal.workflows.needs.cablings.search import Cablings
+from multicast_harness._internal.workflows.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.rehearsal.coverage import without_applied
 from multicast_harness._internal.workflows.rehearsal.inputs import Rollout
 from multicast_harness._internal.workflows.tickets.check import Evaluate, TicketCheck
+
+_RESULTS = {
+    ExitCode.PASSED: "no fault was found",
+    ExitCode.UNVERIFIED: "no fault is certain, but doubts remain",
+    ExitCode.FAILED: "faulty",
+}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -60,3 +68,30 @@ class EndStateCheck:
             old_and_intermediate = (self.rollout.parser.old, self.rollout.folders[name])
             result = folder.add_findings(result, old_and_intermediate, self.load)
         return result
+
+
+def is_viable(report: ChangeReport) -> bool:
+    """Return whether the cluster can run in the new state, even if the check fails for another reason."""
+    return not (report.failed_needs or report.result.rejections)
+
+
+def describe_failure(report: ChangeReport) -> str:
+    """Return a clause with the failure of the new state and its cause, or an empty string."""
+    if report.exit_code is not ExitCode.FAILED:
+        return ""
+    failure = f"in the new state, {report.verdict.removeprefix('FAILED: ')}"
+    needs = report.result.needs
+    loses_quorum = any(need.latest.name == QUORUM for need in report.failed_needs)
+    if loses_quorum and needs is not None and not report.result.rejections:
+        failure += f" ({needs.cause})"
+    return failure
+
+
+def end_state_lines(report: ChangeReport) -> Iterator[str]:
+    """Yield the result for the new state, with the sections of the check that have failed."""
+    yield f"New state: {_RESULTS[report.exit_code]}"
+    yield from (f"  {need}" for need in report.failed_needs)
+    for section in report.sections:
+        if section.is_failed and section.title != NEEDS_TITLE:
+            yield f"  {section.title}:"
+            yield from (f"    {line}" for line in section.lines)

@@ -14,6 +14,7 @@ from typing import Any
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.draft.measured_profiles import (
+    with_flooding,
     with_measured_entries,
     with_selected_default,
 )
@@ -144,6 +145,7 @@ class RehearsalNetwork:
         network = build_network(replace(layout, cables=cables, vlans=self.vlans))
         switches, assumptions = with_measured_entries(network.switches, state.setting.measured)
         switches = with_selected_default(switches, state.setting.selected_default)
+        switches = with_flooding(switches, state.switches, state.setting.flooded_vlans)
         return replace(network, switches=switches, assumptions=[*network.assumptions, *assumptions])
 
 

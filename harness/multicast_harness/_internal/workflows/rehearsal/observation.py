@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from itertools import combinations
 
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.verdicts.availability import Availability, gaps
@@ -188,7 +189,7 @@ class Observer:
         state, health = slot.transition.after, self._health(slot)
         working = {node for node in state.running if health.is_working(node)}
         is_flapping = may_flap(state) and health.symptom.is_stalled
-        if is_flapping or self._is_split(slot, working):
+        if is_flapping or self._describe_split(slot, working):
             return set()
         return working
 
@@ -290,8 +291,8 @@ class Observer:
             problem = f"{join_names(inquorate_nodes)} {_verb(inquorate_nodes)} without quorum"
             exit_clause = self._describe_exit(slot)
             return f"{problem}, and {exit_clause}" if exit_clause else problem
-        if self._is_split(slot, running):
-            return "the cluster splits into parts that all have quorum"
+        if split := self._describe_split(slot, running):
+            return split
         stalled = self._still_stalled(slot, stalls)
         if not stalled:
             # A broken cluster can alternate between states, so an excused node must have worked for a while.
@@ -306,11 +307,12 @@ class Observer:
         nodes = [failure.host for failure in failures]
         return f"corosync has exited on {join_names(nodes)}" if nodes else ""
 
-    def _is_split(self, slot: Slot, nodes: Iterable[str]) -> bool:
-        """Return whether some nodes report different memberships when a step is checked."""
+    def _describe_split(self, slot: Slot, nodes: Collection[str]) -> str:
+        """Describe how the memberships of some nodes differ at a step's check, or return an empty string."""
         cluster_log = self._history.clusters
-        rings = {cluster_log.members(self._cluster.number, node, slot.check_s) for node in nodes}
-        return len(rings) > 1
+        return describe_split(
+            {node: cluster_log.members(self._cluster.number, node, slot.check_s) for node in nodes}
+        )
 
     def _still_stalled(self, slot: Slot, stalls: Mapping[str, Sequence[_Period]]) -> list[str]:
         """Return the nodes whose messages are overdue when a step is checked."""
@@ -380,9 +382,7 @@ class Observer:
             restarted = set(slot.transition.step.devices(StepAction.RESTART))
             if running and restarted.issuperset(running):
                 return "all nodes are without quorum while they restart"
-        if self._is_split(slot, running):
-            return "the cluster splits into parts that all have quorum"
-        return ""
+        return self._describe_split(slot, running)
 
     def _lost_messages(self, result: StepResult) -> str:
         """Describe a stall that lasts or that would split a busy cluster, or return an empty string."""
@@ -484,6 +484,21 @@ class Observer:
                 names.append(name)
         names += predict_interruption(slot.transition).needs
         return tuple(name for name in dict.fromkeys(names) if name != QUORUM)
+
+
+def describe_split(members: Mapping[str, Collection[str]]) -> str:
+    """Describe the disagreement between the members that quorate nodes report, or return an empty string."""
+    rings = {frozenset(ring) for ring in members.values()}
+    if len(rings) <= 1:
+        return ""
+    if any(first.isdisjoint(second) for first, second in combinations(rings, 2)):
+        return "the cluster splits into parts that all have quorum"
+    # A node that cannot form a new ring still reports its last ring and quorum, which its peers have left.
+    common = frozenset.intersection(*rings)
+    excluded = [node for node in members if node not in common]
+    if excluded:
+        return f"{join_names(excluded)} {_verb(excluded)} cut off"
+    return "the nodes disagree about the membership"
 
 
 def _configured_links(links: Iterable[DownLink], state: SiteState) -> frozenset[DownLink]:

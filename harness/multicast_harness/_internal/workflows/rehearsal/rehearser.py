@@ -64,6 +64,8 @@ class ProcedureTrial:
     is_rehearsed: bool = False
     is_rollback: bool = False
     error: str = ""
+    lacks_lab: bool = False
+    """Whether the ``error`` is a limit of this host or of the time, and not a problem of the steps."""
     assumptions: tuple[Assumption, ...] = ()
     """The assumptions of the lab, such as unverified defaults of the switches."""
 
@@ -162,13 +164,13 @@ class Rehearser:
             return predicted
         return RehearsalOutcome(main=first, is_given=predicted.is_given)
 
-    def run(self, *, is_end_state_sound: bool) -> RehearsalOutcome:
+    def run(self, *, is_end_state_viable: bool) -> RehearsalOutcome:
         """Rehearse the given steps or the best order. If that fails, look for a procedure that works."""
         given = self._given
         main = self._rehearse(self._first_procedure)
         outcome = RehearsalOutcome(main=main, is_given=given is not None)
         # No other procedure helps if the new state itself is faulty.
-        if main.is_safe or not is_end_state_sound:
+        if main.is_safe or not is_end_state_viable:
             return outcome
 
         # A cluster that has already lost a node or its quorum may be repaired with a stop of all nodes.
@@ -255,7 +257,8 @@ class Rehearser:
                 history, _ = self._runs.wait(self._submit(trial, seed))
             except (OutOfTimeError, ScenarioError, HostError, RuleRejectedError, StalledError) as error:
                 reason = _describe_error(error, self._runs.backend)
-                return replace(trial, error=backends.without_backend_option(reason))
+                lacks_lab = isinstance(error, OutOfTimeError | HostError)
+                return replace(trial, error=backends.without_backend_option(reason), lacks_lab=lacks_lab)
             aborts = describe_aborts(history.impairments)
             if not aborts:
                 return self._with_observations(trial, history)

@@ -42,7 +42,8 @@ def overview_lines(runbook: Runbook) -> Iterator[str]:
 
 
 def _timeline_lines(runbook: Runbook) -> Iterator[str]:
-    yield f"{runbook.title} (not safe, so the commands are omitted):"
+    problem = "the new state is faulty" if runbook.trial.is_safe else "not safe"
+    yield f"{runbook.title} ({problem}, so the commands are omitted):"
     steps = runbook.steps
     for step in steps:
         at_s = step.result.slot.at_s - steps[0].result.slot.at_s

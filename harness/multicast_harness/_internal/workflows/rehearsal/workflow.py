@@ -12,7 +12,7 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.engine.netns.hosts.commands import find_tool, has_corosync
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.events import Event, Progress
-from multicast_harness._internal.errors import ExitCode, HarnessError, HostError
+from multicast_harness._internal.errors import HarnessError, HostError
 from multicast_harness._internal.ingest.node_firewalls.loading import HIDDEN_PAYLOAD
 from multicast_harness._internal.workflows.change_check.line_diff import Unverified
 from multicast_harness._internal.workflows.change_check.needs_check import CablingQuestion
@@ -28,6 +28,7 @@ from multicast_harness._internal.workflows.procedures.ordering.steps import Step
 from multicast_harness._internal.workflows.procedures.ordering.syntax import StepParser
 from multicast_harness._internal.workflows.procedures.ordering.transients import LINK_RESTART_S
 from multicast_harness._internal.workflows.rehearsal import coverage, other_cablings
+from multicast_harness._internal.workflows.rehearsal.end_state import is_viable
 from multicast_harness._internal.workflows.rehearsal.inputs import Rollout
 from multicast_harness._internal.workflows.rehearsal.lab_daemon import describe_missing_ring
 from multicast_harness._internal.workflows.rehearsal.rehearser import (
@@ -35,7 +36,7 @@ from multicast_harness._internal.workflows.rehearsal.rehearser import (
     RehearsalOutcome,
     Rehearser,
 )
-from multicast_harness._internal.workflows.rehearsal.result import NOT_YET_REHEARSED, Rehearsal
+from multicast_harness._internal.workflows.rehearsal.result import NOT_YET_REHEARSED, MissingLab, Rehearsal
 from multicast_harness._internal.workflows.rehearsal.schedule import Slot
 from multicast_harness._internal.workflows.rehearsal.start import compare_start
 from multicast_harness._internal.workflows.rehearsal.step_dependencies import step_dependencies
@@ -78,13 +79,13 @@ def run_rehearsal(
     lab = _choose_lab(request)
     progress = _ProgressReporter(on_progress)
     why_derived = _why_fencing_is_derived(rollout.parser.old, lab.backend)
-    is_sound = request.end_state.exit_code is not ExitCode.FAILED
     request, rehearser, predicted = _predict(
         request, progress.announce, can_fence=not why_derived, is_virtual=lab.backend == backends.VIRTUAL
     )
-    if lab.backend and request.cabling_doubt is not None and request.cabling_doubt.harmless is not None:
+    if request.cabling_doubt is not None and request.cabling_doubt.harmless is not None:
         cause = "a lab would test only one of the possible sites"
-        lab = _LabChoice(obstacles=(_only_predicted(cause, request.cabling_doubt.remedy),))
+        obstacle = _only_predicted(cause, request.cabling_doubt.remedy)
+        lab = replace(lab, backend="", obstacles=(obstacle, *lab.obstacles))
     if not lab.backend:
         if request.rollback:
             predicted.rollbacks = rehearser.rehearse_rollbacks(predicted.recommended)
@@ -103,7 +104,7 @@ def run_rehearsal(
             closing(ScenarioRuns(lab.backend, Path(folder), budget, progress.show_time)) as runs,
         ):
             rehearser.use_labs(runs)
-            outcome = rehearser.run(is_end_state_sound=is_sound)
+            outcome = rehearser.run(is_end_state_viable=is_viable(request.end_state))
             if (
                 request.cabling_doubt is None
                 and outcome.recommended.procedure is not predicted.recommended.procedure
@@ -129,7 +130,6 @@ def _predict(
 
     A guess must not fail a rollout, so a cabling with which the steps are safe replaces the guessed one.
     """
-    is_sound = request.end_state.exit_code is not ExitCode.FAILED
 
     def predict(rollout: Rollout) -> tuple[Rehearser, RehearsalOutcome]:
         rehearser = Rehearser(
@@ -140,11 +140,11 @@ def _predict(
             accepts_degraded=request.end_state.accepts_degraded,
             on_progress=on_progress,
         )
-        return rehearser, rehearser.run(is_end_state_sound=is_sound)
+        return rehearser, rehearser.run(is_end_state_viable=is_viable(request.end_state))
 
     rollout = request.rollout
     rehearser, outcome = predict(rollout)
-    if not is_sound:
+    if not is_viable(request.end_state):
         return request, rehearser, outcome
     doubt = other_cablings.find_doubt(rollout, outcome.main, rehearser.predict)
     if doubt is not None and doubt.harmless is not None:
@@ -209,12 +209,12 @@ def _describe_abort(outcome: RehearsalOutcome, error: BaseException) -> Unverifi
     """Return the finding for a lab that has failed or has been interrupted."""
     cause = "the lab was interrupted" if isinstance(error, KeyboardInterrupt) else "the lab failed"
     if outcome.main.is_rehearsed:
-        return Unverified(file="", reason=f"the rehearsal is incomplete, because {cause}", remedy=_REPEAT)
+        return MissingLab(file="", reason=f"the rehearsal is incomplete, because {cause}", remedy=_REPEAT)
     return _only_predicted(cause, _REPEAT)
 
 
 def _only_predicted(cause: str, remedy: str) -> Unverified:
-    return Unverified(file="", reason=f"the steps were only predicted, because {cause}", remedy=remedy)
+    return MissingLab(file="", reason=f"the steps were only predicted, because {cause}", remedy=remedy)
 
 
 def _result(
@@ -222,13 +222,17 @@ def _result(
 ) -> Rehearsal:
     """Return the result for an outcome. ``gaps`` are the reasons why labs have not run all of it."""
     rollout, trial = request.rollout, outcome.recommended
+    doubt = request.cabling_doubt
+    # If the steps were predicted for a site that may not exist, only the question about it leads further.
+    is_hypothetical = doubt is not None and doubt.harmless is not None
+    unknown_needs = [] if is_hypothetical else list(_unknown_needs(outcome.main))
     unapplied = (
         *gaps,
         *_unapplied(outcome, rollout.parser, rollout.source),
+        *unknown_needs,
         *request.end_state.unverified,
         *step_dependencies(rollout, trial, request.end_state),
     )
-    doubt = request.cabling_doubt
     if doubt is not None:
         # The question about the steps replaces that about the new state.
         others = [finding for finding in unapplied if not isinstance(finding, CablingQuestion)]
@@ -246,6 +250,7 @@ def _result(
         end_state=request.end_state,
         unapplied=tuple(dict.fromkeys(unapplied)),
         doubts=tuple(doubts),
+        is_hypothetical=is_hypothetical,
         guessed_cabling=() if doubt is None else tuple(doubt.table_lines()),
         assumptions=tuple(dict.fromkeys((*mismatches, *_assumptions(request, trial, why_derived)))),
     )
@@ -278,13 +283,13 @@ def _unapplied(outcome: RehearsalOutcome, parser: StepParser, source: str) -> It
     transitions = main.procedure.transitions
     for trial in (main, *outcome.rollbacks.values()):
         if trial.error:
-            yield Unverified(file="", reason=trial.error)
+            kind = MissingLab if trial.lacks_lab else Unverified
+            yield kind(file="", reason=trial.error)
         yield from _hidden_payloads(trial)
     missing = _missing_steps(parser, final_state(parser.old, transitions))
     if missing and main.harmful_step is None:
         reason = f"the steps do not lead to the new state; these are missing: {'; '.join(missing)}"
         yield Unverified(file="", reason=reason, remedy="add the missing steps")
-    yield from _unknown_needs(main)
     yield from coverage.blocking_bridges(transitions)
     yield from coverage.distrusted_device(parser.old, parser.new, source)
     yield from coverage.unrelated_hosts(transitions, (parser.old, parser.new))
@@ -356,7 +361,7 @@ def _assumptions(request: RehearsalRequest, trial: ProcedureTrial, why_derived: 
     for reason in _differences_from_site(request.rollout, trial.scenario.slots, why_derived):
         yield AssumptionCode.REPLICA_STAND_IN.assumption(file=SOURCE, reason=reason)
     if request.rollout.parser.old.setting.drops_multicast:
-        reason = "the network is assumed to drop multicast and to deliver unicast, as the archives suggest"
+        reason = "the network is assumed to drop multicast and to deliver unicast, as reported for OLD"
         yield AssumptionCode.REPLICA_STAND_IN.assumption(file=SOURCE, reason=reason)
     yield from length_assumptions(trial.scenario.slots)
     if trial.is_rehearsed:

@@ -47,7 +47,10 @@ _STORED = {
         r"|edge=(?:auto|no|no-discover)"
     ),
     "interface bridge vlan": "bridge|vlan-ids|tagged|untagged",
-    "interface bonding": "name|slaves|mode|mtu",
+    "interface bonding": (
+        "name|slaves|mode|mtu|forced-mac-address=00:00:00:00:00:00|min-links=0|(?:up|down)-delay=0m?s"
+        "|arp=enabled|arp-timeout=auto|arp-interval=100ms|arp-ip-targets="
+    ),
     "interface ethernet": "name|default-name|mtu|l2mtu",
     "interface ethernet switch port": "name",
     "interface list": "name|include|exclude",

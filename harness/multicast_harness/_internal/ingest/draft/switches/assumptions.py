@@ -278,6 +278,8 @@ def _ignored_lines(
     redacted = redacted_lines(ledger)
     reported: set[tuple[str, str]] = set()
     for line, note in sorted(ignored, key=lambda item: _rank(ledger, item[0])):
+        if ledger.is_continuation(line):
+            continue  # The first line of a statement represents all its lines.
         subjects, clauses = ledger.subjects(line), ledger.clauses(line)
         scope = line_scope(configuration.device, ledger, line).subjects
         if scope and related.isdisjoint(scope):

@@ -17,7 +17,7 @@ from multicast_harness._internal.site_options import SiteOptions
 
 PROFILES = "mcast-profiles"
 """The subfolder of a fix that holds the copies of the measured profiles."""
-_SINGLE = ("platform", "fencing")
+_SINGLE = ("platform", "fencing", "multicast")
 _REPEATED = ("profile", "flows", "ignore_needs")
 """The stored options. The cluster's VLAN is not stored, because a rehearsal evaluates all VLANs."""
 

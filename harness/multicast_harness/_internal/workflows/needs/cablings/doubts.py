@@ -21,6 +21,7 @@ from multicast_harness._internal.workflows.needs.cablings.search import (
     Cablings,
 )
 from multicast_harness._internal.workflows.needs.cablings.snooping import question_about_snooping
+from multicast_harness._internal.workflows.needs.cablings.stated_multicast import vlans_to_flood
 from multicast_harness._internal.workflows.needs.crossings import NewCrossing, ProvenPaths, TrafficAspect
 from multicast_harness._internal.workflows.needs.hops import HostHop
 from multicast_harness._internal.workflows.needs.state import SiteState
@@ -105,13 +106,30 @@ class _DoubtSearch:
 
     def _excuse(self) -> CablingDoubt | None:
         """Return a doubt if the change does no harm if the input lacks a switch, or if a default is wrong."""
-        for find_alternative in (self._cablings.with_missing_switch, self._cablings.with_retagged_ports):
+        for find_alternative in (self._with_missing_switch, self._cablings.with_retagged_ports):
             alternative = find_alternative()
             if alternative is not None and not self._evaluate(alternative).is_harmful:
                 question = f"the change is harmful with some cablings: {alternative.question}"
                 doubt = self._doubt(question, _STATE_CABLING if self._old.switches else _ADD_SWITCH)
                 return replace(doubt, harmless=alternative)
         return self._guess_about_snooping(is_harmful=True)
+
+    def _with_missing_switch(self) -> Alternative | None:
+        """Return the cabling with a missing switch, unless nothing in the input suggests such a switch."""
+        cablings = self._cablings
+        has_other_port = False
+        for link in cablings.possibly_outside:
+            port = cablings.placement.get(link)
+            if port is None or (link.subnet is not None and cablings.open.known_vlan(link.subnet) is None):
+                return cablings.with_missing_switch()
+            # A spare port that is like the nodes' ports in all states is no sign of an uplink.
+            for spare in cablings.spare_ports:
+                if cablings.vlans_of(link) <= member_vlans(spare.settings):
+                    has_other_port |= self._history.kind(spare) != self._history.kind(port)
+        # If the cluster's VLAN lacks a querier, the question is whether multicast works, and not the port.
+        if has_other_port and not vlans_to_flood(self._old):
+            return cablings.with_missing_switch()
+        return None
 
     def _guess_about_snooping(self, *, is_harmful: bool) -> CablingDoubt | None:
         """Return a doubt if a guess breaks the multicast of OLD, and the result is the opposite without it.
@@ -121,12 +139,12 @@ class _DoubtSearch:
         old = self._old
         if not old.config.transport.needs_multicast or Assessment(old).membership.is_whole:
             return None
-        if self._cablings.has_evidence_of_fault:
+        if self._cablings.is_start_known:
             return None
         flooded = Alternative(question="", setting=replace(old.setting, simulates_snooping=False), moves={})
         if self._evaluate(flooded).is_harmful == is_harmful:
             return None
-        question = question_about_snooping(self._states)
+        question = question_about_snooping(self._states, self._cablings.old_site, is_harmful=is_harmful)
         if question is None:
             return None
         harmless = flooded if is_harmful else None

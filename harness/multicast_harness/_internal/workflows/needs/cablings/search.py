@@ -26,6 +26,7 @@ from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.cablings.open_links import End, FreePort, OpenLink, OpenLinks
 from multicast_harness._internal.workflows.needs.cablings.port_history import PortHistory
 from multicast_harness._internal.workflows.needs.cablings.snooping import default_selected_by_evidence
+from multicast_harness._internal.workflows.needs.cablings.stated_multicast import with_stated_multicast
 from multicast_harness._internal.workflows.needs.flows import NamedFlow
 from multicast_harness._internal.workflows.needs.start_comparison import (
     agrees_with_evidence,
@@ -109,6 +110,7 @@ class Cablings:
         self._selected_default = default_selected_by_evidence(self.old, self.old_site)
         if self._selected_default is not None:
             self.versions = self._resolve(self._assumed)
+        self.versions = with_stated_multicast(self.versions, self.old_site)
 
     def _resolve(self, assumed: _Assumed) -> Versions:
         """Return the versions with some assumed cables, and the vendor default that the evidence selects."""
@@ -128,8 +130,10 @@ class Cablings:
         return self.versions.states[0]
 
     @property
-    def has_evidence_of_fault(self) -> bool:
-        """Whether the command output or the logs in the input show that OLD does not work."""
+    def is_start_known(self) -> bool:
+        """Whether the user states the health of OLD's multicast, or command output or logs show a fault."""
+        if self.old_site.options.multicast:
+            return True
         observed = observed_pattern(self.old, self.old_site)
         return bool(self.old_site.faults) or not all(observed.holds.values())
 
@@ -302,7 +306,7 @@ class Cablings:
         return Alternative(question=question, setting=self.old.setting, moves=moves)
 
     def _resolved_alternative(self, assumed: _Assumed, question: str) -> Alternative:
-        other = self._resolve(assumed).states[0]
+        other = with_stated_multicast(self._resolve(assumed), self.old_site).states[0]
         moves = {card: (cable, other.cables[card]) for card, cable in self.old.cables.items()}
         return Alternative(question=question, setting=other.setting, moves=moves)
 

@@ -45,6 +45,8 @@ MANAGEMENT = (
         r"ip flow-(?:export|cache|top-talkers)|ipv6 ioam|device-sensor|device classifier|epm logging",
         r"(?:counters|statistics) per-entry|platform qfp utilization|ip sla (?:responder|enable)",
     ),
+    # Backup tools such as Oxidized replace some commands with a placeholder. "<removed>" may be any command.
+    irrelevant("placeholder for a secret", r"<(?:secret|password|community|hash) (?:hidden|removed)>$"),
     irrelevant(
         "time and name services",
         r"s?ntp|ntp-service|timesync|time|clock|timezone|ip timep|feature ntp|system (?:ntp|time-zone)",
