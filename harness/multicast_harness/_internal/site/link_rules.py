@@ -1,12 +1,14 @@
 """The rules that decide whether the two ends of a link are compatible (IEEE 802.1Q and 802.1AX).
 
 The planner applies them to the ports of a scenario, and the diagnosis to the ports of a parsed switch.
+The needs and the change check both find their broadcast domains with ``segment_of``.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from typing import NamedTuple, Protocol
 
 UNTAGGED = 0
 """The VLAN tag value that represents an untagged frame. The value is 0, which is not a valid VLAN ID."""
@@ -43,6 +45,40 @@ class VlanMembership:
             return self.untagged if tag == UNTAGGED else None
         vlan = tag or self.untagged
         return vlan if vlan is not None and self.allows(vlan) else None
+
+
+class Segment(NamedTuple):
+    """A VLAN on one switch. ``bridge`` is empty unless the platform allows several bridges."""
+
+    switch: str
+    bridge: str
+    vlan: int
+
+
+class BridgedPort(Protocol):
+    """A port or LAG that forwards frames."""
+
+    @property
+    def switch(self) -> str:
+        """The name of the port's switch."""
+
+    @property
+    def bridge(self) -> str:
+        """The port's bridge, as in ``Segment``."""
+
+    @property
+    def membership(self) -> VlanMembership:
+        """The VLANs of the port."""
+
+
+def segment_of(port: BridgedPort, tag: int | None) -> Segment | None:
+    """Return the segment with which a port exchanges frames that have a tag, or None if it drops them."""
+    membership, wire_tag = port.membership, tag or UNTAGGED
+    vlan = membership.ingress(wire_tag)
+    # The replies must have the same tag. A trunk accepts its native VLAN's tag, but does not send it.
+    if vlan is None or membership.egress(vlan) != wire_tag:
+        return None
+    return Segment(port.switch, port.bridge, vlan)
 
 
 def is_native_mismatch(near: VlanMembership, far: VlanMembership, vlan: int) -> bool:

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from functools import lru_cache
 
-from multicast_harness._internal.site.devices import Device, Port
+from multicast_harness._internal.site.devices import Device, Port, RoutedInterface
+from multicast_harness._internal.site.link_rules import Segment
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 from multicast_harness._internal.site.switchports import switchports
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, vlans
@@ -69,6 +70,33 @@ def member_vlans(port: Port) -> frozenset[int]:
     if port.mode == "trunk":
         return vlan_set(port.allowed)
     return frozenset((port.vlan,)) if port.mode == "access" and port.vlan else frozenset()
+
+
+def carried_vlans(port: Port) -> frozenset[int]:
+    """Like ``member_vlans``, but include the tagged voice VLAN of an access port."""
+    voice = str(port.settings.get("voice_vlan", ""))
+    if port.mode == "access" and voice.isdecimal():
+        return member_vlans(port) | {int(voice)}
+    return member_vlans(port)
+
+
+def switched_vlan(device: Device, interface: RoutedInterface) -> int | None:
+    """Return the VLAN through which a layer 3 interface reaches the switch's ports.
+
+    Return None for a routed port, a subinterface or a loopback interface.
+    """
+    if interface.parent in device.bridges:
+        return interface.vlan or 1  # a bridge without VLAN filtering has its untagged frames in VLAN 1
+    is_subinterface = bool(interface.parent)
+    return None if is_subinterface else interface.vlan
+
+
+def routed_segment(switch: str, device: Device, interface: RoutedInterface) -> Segment | None:
+    """Return the segment of a layer 3 interface, or None if the interface is down or is not in a VLAN."""
+    vlan = switched_vlan(device, interface)
+    if vlan is None or interface.is_down:
+        return None
+    return Segment(switch, interface.parent, vlan)
 
 
 def untagged_vlan(port: Port) -> int | None:

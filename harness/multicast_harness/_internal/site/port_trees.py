@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.site.devices import Device, Port
@@ -90,6 +90,14 @@ def port_tree(device: Device, port: Port, vlans: Collection[int]) -> PortTree:
         scopes = list(dict.fromkeys(device.vlan_trees.get(vlan, INHERITED) for vlan in sorted(vlans)))
     trees = (_resolve(device, port, scope) for scope in scopes)
     return max(trees, key=lambda tree: (tree.runs, not tree.auto_edge, tree.forward_delay_s))
+
+
+def longest_forward_delay_s(link_trees: Iterable[PortTree]) -> float:
+    """Return the longest forward delay on the links between some switches, or 0 if none runs a tree.
+
+    Every switch uses the timers of the root bridge (IEEE 802.1D), and any of the switches may be the root.
+    """
+    return max((tree.forward_delay_s for tree in link_trees if tree.runs), default=0.0)
 
 
 def _resolve(device: Device, port: Port, in_vlan: TreeSettings) -> PortTree:

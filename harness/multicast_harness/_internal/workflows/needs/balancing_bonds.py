@@ -15,7 +15,7 @@ from multicast_harness._internal.ingest.draft.site_network.hosts import Exit, Ho
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.state import SiteState
-from multicast_harness._internal.workflows.needs.switching import PortKey, VlanSegment, outer_tag
+from multicast_harness._internal.workflows.needs.switching import PortKey, outer_tag
 
 _BALANCING_MODES = frozenset({"balance-tlb", "balance-alb"})
 _BondVlan = tuple[str, Exit]
@@ -53,10 +53,8 @@ def _separated_bonds(state: SiteState) -> Iterator[_BondVlan]:
     """Yield the uplinks with an address whose members have a carrier, but are not in one broadcast domain."""
     for name, host in state.powered_hosts.items():
         for exit_ in _balancing_exits(host):
-            segments: list[VlanSegment | None] = []
-            for _, port in state.switching.carriers(name, exit_.uplink):
-                vlan = port.vlan(outer_tag(exit_))
-                segments.append(None if vlan is None else VlanSegment(port.switch, vlan))
+            carriers = state.switching.carriers(name, exit_.uplink)
+            segments = [port.segment(outer_tag(exit_)) for _, port in carriers]
             working = [segment for segment in segments if segment is not None]
             if not working:
                 continue  # The needs show this outage.

@@ -20,12 +20,12 @@ from multicast_harness._internal.net.protocols.firewall.packet import (
 )
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.hosts import TUNNELS
+from multicast_harness._internal.site.link_rules import Segment
 from multicast_harness._internal.workflows.needs.hops import HostHop, PortHop
 from multicast_harness._internal.workflows.needs.packets import denies_packet, describe_packet, reply_to
 from multicast_harness._internal.workflows.needs.switching import (
     ActivePort,
     Switching,
-    VlanSegment,
     outer_tag,
 )
 
@@ -134,7 +134,7 @@ class _Entry(NamedTuple):
 
     exit: Exit
     port: ActivePort
-    segment: VlanSegment
+    segment: Segment
 
 
 class Tracer:
@@ -384,8 +384,10 @@ class Tracer:
             yield HostHop(card=card, layers=layers, tag=outer_tag(entry.exit), is_standby=is_standby)
             yield PortHop(port=port, vlan=vlan, sender=interface if is_sender else "", is_standby=is_standby)
 
-    def _describe_missing_link(self, near: VlanSegment, far: VlanSegment) -> str:
+    def _describe_missing_link(self, near: Segment, far: Segment) -> str:
         """Explain why two switches do not share a VLAN. The first faulty trunk is taken as the cause."""
+        if near.switch == far.switch and near.bridge != far.bridge:
+            return f"no link joins the bridges {near.bridge} and {far.bridge} of {near.switch}"
         for port, _ in self._switching.trunks:
             if port.fault:
                 return port.fault
@@ -430,12 +432,12 @@ class Tracer:
             card = Card(host.name, uplink_path.uplink.cards[0])
             return _Undeliverable(f"{card.name} of {host.name} is down: {self._switching.dark[card]}")
         _, port = carriers[0]  # the active card
-        vlan = port.vlan(outer_tag(uplink_path))
-        if vlan is None:
+        segment = port.segment(outer_tag(uplink_path))
+        if segment is None:
             return _Undeliverable(_rejection(host.name, uplink_path, port), is_guess=port.is_guess)
-        return _Entry(exit=uplink_path, port=port, segment=VlanSegment(port.switch, vlan))
+        return _Entry(exit=uplink_path, port=port, segment=segment)
 
-    def _weakness(self, host: str, uplink_path: Exit, active_segment: VlanSegment) -> str:
+    def _weakness(self, host: str, uplink_path: Exit, active_segment: Segment) -> str:
         """Describe a member of a bond that could not take over, or return an empty string."""
         uplink = uplink_path.uplink
         carriers = self._switching.carriers(host, uplink)
@@ -458,12 +460,10 @@ class Tracer:
                 return f"{name} of {host} cannot take over: {narrowest.title} has an MTU of {narrowest.mtu}"
         return ""
 
-    def _detour(self, port: ActivePort, tag: int | None, segment: VlanSegment) -> Sequence[ActivePort] | None:
+    def _detour(self, port: ActivePort, tag: int | None, segment: Segment) -> Sequence[ActivePort] | None:
         """Return the ports between a segment and the frames that enter a port, or None without a path."""
-        vlan = port.vlan(tag)
-        if vlan is None:
-            return None
-        return self._switching.path(segment, VlanSegment(port.switch, vlan))
+        entered = port.segment(tag)
+        return None if entered is None else self._switching.path(segment, entered)
 
 
 def _cards_below(host: Host, interface: str) -> Iterator[Card]:
@@ -526,7 +526,7 @@ def _rejection(host: str, uplink_path: Exit, port: ActivePort) -> str:
     return f"{port.title}{place} does not forward {frames}, as {uplink_path.uplink.name} of {host} requires"
 
 
-def _describe_place(host: str, interface: str, port: ActivePort, segment: VlanSegment) -> str:
+def _describe_place(host: str, interface: str, port: ActivePort, segment: Segment) -> str:
     """Describe the port and the VLAN of an interface. The untagged VLAN of an unknown port is not named."""
     place = f"{port.title}, {port.location}" if port.location else port.title
     is_port_unknown = port.is_guess and not port.location

@@ -6,6 +6,7 @@ carry, with the smaller MTU.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
@@ -29,13 +30,14 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.scenario.values import LARGEST_MTU
 from multicast_harness._internal.site.devices import STANDARD_MTU, AclEntry, Port
 from multicast_harness._internal.site.link_rules import (
-    UNTAGGED,
+    Segment,
     VlanMembership,
     is_lacp_mismatch,
     lacks_lacp_partner,
+    segment_of,
 )
-from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
-from multicast_harness._internal.site.port_trees import port_tree
+from multicast_harness._internal.site.port_index import carried_vlans, untagged_vlan
+from multicast_harness._internal.site.port_trees import PortTree, longest_forward_delay_s, port_tree
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 
 _AUTO_EDGE_S = 3.0
@@ -43,13 +45,6 @@ _AUTO_EDGE_S = 3.0
 _ACTIVE = "active"
 PortKey = tuple[str, str]
 """Identifies a port across changes of its settings: a switch or an MLAG pair, and a name."""
-
-
-class VlanSegment(NamedTuple):
-    """A VLAN on one switch."""
-
-    switch: str
-    vlan: int
 
 
 class AccessList(NamedTuple):
@@ -73,6 +68,7 @@ class ActivePort:
     title: str
     vlans: frozenset[int]
     untagged: int | None
+    bridge: str = ""
     mtu: int = LARGEST_MTU
     may_have_larger_mtu: bool = False
     cards: tuple[Card, ...] = ()
@@ -90,24 +86,22 @@ class ActivePort:
     is_guess: bool = False
 
     @property
-    def _membership(self) -> VlanMembership:
+    def membership(self) -> VlanMembership:
+        """The tagged and untagged VLANs of the port."""
         return VlanMembership(untagged=self.untagged, allows=self.vlans.__contains__)
 
+    def segment(self, tag: int | None) -> Segment | None:
+        """Return the segment that the port exchanges with a tag, or None if the port drops such frames."""
+        return None if self.fault else segment_of(self, tag)
+
     def vlan(self, tag: int | None) -> int | None:
-        """Return the VLAN that the port exchanges with a tag, or None if the port drops such frames."""
-        if self.fault:
-            return None
-        membership = self._membership
-        wire_tag = tag or UNTAGGED
-        vlan = membership.ingress(wire_tag)
-        # The replies must have the same tag. A trunk accepts its native VLAN's tag, but does not send it.
-        if vlan is None or membership.egress(vlan) != wire_tag:
-            return None
-        return vlan
+        """Like ``segment``, but return only the VLAN."""
+        segment = self.segment(tag)
+        return None if segment is None else segment.vlan
 
     def tag(self, vlan: int) -> int | None:
         """Return the tag that the frames of one of the port's VLANs have on the link."""
-        return self._membership.egress(vlan) or None
+        return self.membership.egress(vlan) or None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -144,9 +138,9 @@ class Switching:
         """The reason why each remaining card has no carrier."""
         self._connect_hosts()
         self.trunks: list[tuple[ActivePort, ActivePort]] = []
-        self._forest: nx.Graph[VlanSegment] = nx.Graph()
+        self._forest: nx.Graph[Segment] = nx.Graph()
         self._connect_switches()
-        self._paths: dict[tuple[VlanSegment, VlanSegment], tuple[ActivePort, ...] | None] = {}
+        self._paths: dict[tuple[Segment, Segment], tuple[ActivePort, ...] | None] = {}
 
     @cached_property
     def address_owners(self) -> dict[Address, list[str]]:
@@ -166,7 +160,7 @@ class Switching:
             ports[far.key] = far
         return ports
 
-    def path(self, start: VlanSegment, end: VlanSegment) -> tuple[ActivePort, ...] | None:
+    def path(self, start: Segment, end: Segment) -> tuple[ActivePort, ...] | None:
         """Return the egress and ingress port of each link between two segments, or None without a path."""
         if start == end:
             return ()
@@ -174,7 +168,7 @@ class Switching:
             self._paths[start, end] = self._find_path(start, end)
         return self._paths[start, end]
 
-    def _find_path(self, start: VlanSegment, end: VlanSegment) -> tuple[ActivePort, ...] | None:
+    def _find_path(self, start: Segment, end: Segment) -> tuple[ActivePort, ...] | None:
         if start not in self._forest or end not in self._forest or not nx.has_path(self._forest, start, end):
             return None
         ports: list[ActivePort] = []
@@ -223,7 +217,7 @@ class Switching:
         vlans = self._vlans
         mtus = [switches[owner].port(port).mtu for owner, port in ends]
         for owner, leg in groups.items():
-            allowed_vlans = vlans & member_vlans(leg)
+            allowed_vlans = vlans & carried_vlans(leg)
             vlans = frozenset(vlan for vlan in allowed_vlans if switches[owner].has_vlan(vlan))
             mtus.append(leg.mtu)
 
@@ -236,6 +230,7 @@ class Switching:
             title=f"{group.name} on {name}",
             vlans=vlans,
             untagged=untagged_vlan(group),
+            bridge=group.bridge,
             members=tuple(sorted(ends)),
             mtu=min(mtu or STANDARD_MTU for mtu in mtus),
             may_have_larger_mtu=all(switches[owner].device.hides_mtu for owner in groups),
@@ -245,19 +240,49 @@ class Switching:
             acl_in=_access_list(switch, group.acl_in),
             acl_out=_access_list(switch, group.acl_out),
             is_protected=group.protected,
-            delay_s=_forward_delay_s(switch, group, vlans, faces_host=faces_host),
+            delay_s=self._forward_delay_s(switch, group, vlans, faces_host=faces_host),
             location=switch.cite(group, "vlans"),
         )
+
+    def _forward_delay_s(
+        self, switch: Switch, port: Port, vlans: frozenset[int], *, faces_host: bool
+    ) -> float:
+        """Return the time for which the spanning tree blocks a port before the port forwards."""
+        tree = port_tree(switch.device, port, vlans)
+        if not tree.blocks:
+            return 0.0
+        if tree.protocol.is_rapid and not faces_host:
+            return 0.0  # Two switches agree on the role of their link without waiting for a timer.
+        if tree.auto_edge:
+            return _AUTO_EDGE_S
+        root_delay_s = longest_forward_delay_s(self._link_trees(switch.name, vlans))
+        return 2 * max(tree.forward_delay_s, root_delay_s)  # one delay each for listening and for learning
+
+    def _link_trees(self, switch: str, vlans: frozenset[int]) -> Iterator[PortTree]:
+        """Yield the spanning tree settings at both ends of the links that may lead to a switch's root."""
+        switches = self._layout.switches
+        links = [link for link in self._layout.links if link.switches.issubset(switches)]
+        networks: nx.utils.UnionFind = nx.utils.UnionFind()
+        for link in links:
+            networks.union(*link.switches)
+        for link in links:
+            for owner, name in link.ends:
+                port = switches[owner].group(name) if name else Port(name="", mode="trunk", allowed="all")
+                if networks[owner] == networks[switch]:
+                    yield port_tree(switches[owner].device, port, vlans)
 
     def _matching_port(self, key: PortKey, untagged: int | None) -> ActivePort:
         """Return a stand-in for an unknown port, which is assumed to carry every VLAN of its switch."""
         name, _ = key
-        vlans, title = self._vlans, "an unknown port"
+        vlans, title, bridge = self._vlans, "an unknown port", ""
         switch = self._layout.switches.get(name)
         if switch is not None:
             vlans = frozenset(filter(switch.has_vlan, vlans))
             title += f" on {switch.name}"
-        return ActivePort(key=key, switch=name, title=title, vlans=vlans, untagged=untagged, is_guess=True)
+            bridge = _likely_bridge(switch, vlans)
+        return ActivePort(
+            key=key, switch=name, bridge=bridge, title=title, vlans=vlans, untagged=untagged, is_guess=True
+        )
 
     def _without_blocked_vlans(self, port: ActivePort) -> ActivePort:
         blocked = {vlan for key, vlan in self._outage.blocked if key == port.key}
@@ -393,14 +418,25 @@ def outer_tag(path: Exit) -> int | None:
     return path.tags[0] if path.tags else None
 
 
-def _joined_segments(near: ActivePort, far: ActivePort) -> Iterator[tuple[VlanSegment, VlanSegment]]:
+def _joined_segments(near: ActivePort, far: ActivePort) -> Iterator[tuple[Segment, Segment]]:
     """Yield the segments at both ends of a link, for each VLAN whose frames the far port accepts."""
     if near.fault:
         return
     for vlan in sorted(near.vlans):
-        far_vlan = far.vlan(near.tag(vlan))
-        if far_vlan is not None:
-            yield VlanSegment(near.switch, vlan), VlanSegment(far.switch, far_vlan)
+        tag = near.tag(vlan)
+        here, there = near.segment(tag), far.segment(tag)
+        if here is not None and there is not None:
+            yield here, there
+
+
+def _likely_bridge(switch: Switch, vlans: frozenset[int]) -> str:
+    """Return the bridge of an unknown port, which is the bridge whose ports carry most of some VLANs."""
+    if not switch.device.bridges:
+        return ""
+    memberships: Counter[str] = Counter()
+    for port in switch.ports.values():
+        memberships[port.bridge] += len(vlans & carried_vlans(port))
+    return max(memberships, key=memberships.__getitem__, default="")
 
 
 def _cited(location: str) -> str:
@@ -410,18 +446,6 @@ def _cited(location: str) -> str:
 def _access_list(switch: Switch, name: str) -> AccessList | None:
     entries = switch.device.acls.get(name)
     return None if entries is None else AccessList(name, entries)
-
-
-def _forward_delay_s(switch: Switch, port: Port, vlans: Collection[int], *, faces_host: bool) -> float:
-    """Return the time for which the spanning tree blocks a port before the port forwards."""
-    tree = port_tree(switch.device, port, vlans)
-    if not tree.blocks:
-        return 0.0
-    if tree.protocol.is_rapid and not faces_host:
-        return 0.0  # Two switches agree on the role of their link without waiting for a timer.
-    if tree.auto_edge:
-        return _AUTO_EDGE_S
-    return 2 * tree.forward_delay_s  # one delay each for listening and for learning
 
 
 def _lacp_mode(groups: Collection[Port]) -> str:

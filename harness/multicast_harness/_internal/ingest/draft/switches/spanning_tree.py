@@ -18,6 +18,7 @@ from multicast_harness._internal.site.port_trees import (
     FORWARD_DELAY_S,
     MAX_AGE_S,
     PortTree,
+    longest_forward_delay_s,
     port_tree,
 )
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
@@ -121,7 +122,7 @@ class TreeTranscriber:
     def _longest_forward_delay_s(self) -> float:
         """The longest forward delay on the links between the switches, any of which may be the root."""
         trees = (self._tree(*end) for link in self._site.links for end in link.ends)
-        return max((tree.forward_delay_s for tree in trees if tree.runs), default=0.0)
+        return longest_forward_delay_s(trees)
 
     def _switch_keys(self, switch: str, trees: Sequence[PortTree], *, blocks_by_default: bool) -> _Entry:
         """Return the keys of ``stp``. A scenario has one set of timers, so the slowest port decides."""

@@ -17,6 +17,7 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.hosts import HostRoute
+from multicast_harness._internal.site.link_rules import Segment
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.workflows.change_check.line_diff import SettingChange, Unverified
 from multicast_harness._internal.workflows.change_check.losses import ConnectivityLoss, MlagMismatch
@@ -25,7 +26,7 @@ from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.catalogue import NeedKind
 from multicast_harness._internal.workflows.needs.delivery import CLIENT_PORT, Health
 from multicast_harness._internal.workflows.needs.state import SiteState, parse_address
-from multicast_harness._internal.workflows.needs.switching import VlanSegment, outer_tag
+from multicast_harness._internal.workflows.needs.switching import outer_tag
 
 Finding = Unverified | Assumption | ConnectivityLoss
 _NODE_LIST_KEYS = ("ring", "name", "nodeid", "{")
@@ -33,6 +34,7 @@ _ELSEWHERE = IPv4Address("192.0.2.1")
 _OUTGOING = ((UDP, 53), (UDP, 123), (TCP, 443), (TCP, 2049), (TCP, 3260))
 """Some services that a node uses elsewhere: DNS, NTP, HTTPS, NFS and iSCSI."""
 _MOVED = "; this is assumed to be intended, because the cluster keeps all its needs"
+_IDLE = "; this is assumed to be intended, because the node did not use the card on this port"
 _REPAIRED = "; this is assumed to be intended, because it corrects a setting that broke a need"
 _ENABLED = (
     "the new firewall of {} is assumed to drop only unwanted connections, because it passes the "
@@ -70,9 +72,11 @@ class DeliberateMoves:
         """Return an assumption if a loss appears to be intended, and otherwise the loss."""
         if isinstance(loss, MlagMismatch):
             return loss
+        code = AssumptionCode.CHANGE_OUT_OF_SCOPE
+        file = loss.responsible[0].file if loss.responsible else ""
+        if self._moves_idle_port(loss):
+            return code.assumption(file=file, reason=loss.reason + _IDLE)
         if self._check.comparison.are_met:
-            code = AssumptionCode.CHANGE_OUT_OF_SCOPE
-            file = loss.responsible[0].file if loss.responsible else ""
             if self._is_new_firewall(loss):
                 return code.assumption(file=file, reason=_ENABLED.format(loss.device))
             if self._is_move(loss):
@@ -297,6 +301,14 @@ class DeliberateMoves:
 
     # --- losses ---------------------------------------------------------------------------------------------
 
+    def _moves_idle_port(self, loss: ConnectivityLoss) -> bool:
+        """Return whether a port stays enabled, and leads only to cards that their node did not use."""
+        cards = list(self._cards_on_port(loss))
+        switch = self._new.switches.get(loss.device)
+        if not cards or switch is None or not switch.is_enabled(loss.port):
+            return False
+        return all(_is_idle(self._old.hosts[card.host], card.name) for card in cards)
+
     def _is_move(self, loss: ConnectivityLoss) -> bool:
         """Return whether a loss affects only addresses that served the needs, which are met without them."""
         affected = self._affected(loss)
@@ -413,7 +425,12 @@ class DeliberateMoves:
                 for name in routers:
                     if vlan is None or not _has_gateway_address(self._new.switches.get(name), vlan, route):
                         continue
-                    if switching.path(VlanSegment(port.switch, vlan), VlanSegment(name, vlan)) is not None:
+                    if (
+                        switching.path(
+                            Segment(port.switch, port.bridge, vlan), Segment(name, port.bridge, vlan)
+                        )
+                        is not None
+                    ):
                         return True
         return False
 
@@ -435,6 +452,17 @@ def _vlan_lines(switch: Switch, port_name: str) -> set[tuple[str, int]]:
             if key in port.lines:
                 lines.add((switch.configuration.ledger.source, port.lines[key]))
     return lines
+
+
+def _is_idle(host: Host, card: str) -> bool:
+    """Return whether the files of a host give a card neither an address nor an interface above it."""
+    is_bridged = any(card in bridge.ports for bridge in host.device.bridges.values())
+    if host.configuration is None or is_bridged or host.tracer.masters(card):
+        return False
+    for name, interface in host.tracer.interfaces.items():
+        if interface.parent == card or (name == card and interface.addresses):
+            return False
+    return True
 
 
 def _renumbers_node(old: ClusterConfig, new: ClusterConfig) -> bool:

@@ -34,9 +34,9 @@ from multicast_harness._internal.workflows.needs.hops import HostHop, PortHop
 from multicast_harness._internal.workflows.needs.ignored_lines import IgnoredLine, IgnoredLines
 from multicast_harness._internal.workflows.needs.packets import denies_packet
 from multicast_harness._internal.workflows.needs.state import SiteState
-from multicast_harness._internal.workflows.needs.switching import VlanSegment
 
 _Crossing = NewCrossing[HostHop] | NewCrossing[PortHop]
+_SwitchVlan = tuple[str, int]
 _NEW_PATH = frozenset({TrafficAspect.PORT, TrafficAspect.VLAN})
 _OF_ONE_HOST = frozenset({TrafficAspect.SENDER, TrafficAspect.ADDRESS})
 _ASPECTS = {
@@ -78,8 +78,8 @@ class LineDependencies:
                     file=entry.file, line=entry.line, text=entry.text, reason=reason, needs_input=True
                 )
                 findings.setdefault(key, finding)
-            for segment, finding in self._untested_vlans(state):
-                findings.setdefault(segment, finding)
+            for switch_vlan, finding in self._untested_vlans(state):
+                findings.setdefault(switch_vlan, finding)
         return list(findings.values())
 
     def crossed_lines(self, state: SiteState) -> list[Assumption]:
@@ -113,7 +113,7 @@ class LineDependencies:
                     if line.is_failover:
                         yield device, line, f"{lost} loses its link"
 
-    def _untested_vlans(self, state: SiteState) -> Iterator[tuple[VlanSegment, Unverified]]:
+    def _untested_vlans(self, state: SiteState) -> Iterator[tuple[_SwitchVlan, Unverified]]:
         """Yield each VLAN that a switch must carry for the first time, although its file does not create it.
 
         The switch may store its VLANs outside the file, as it does with VTP.
@@ -125,14 +125,14 @@ class LineDependencies:
             if isinstance(hop, HostHop):
                 continue
             for name in sorted(hop.switches):
-                segment = VlanSegment(name, hop.vlan)
-                if segment in undeclared and not self._proven.has_carried(*segment):
+                switch_vlan = name, hop.vlan
+                if switch_vlan in undeclared and not self._proven.has_carried(*switch_vlan):
                     reason = (
                         f"the cluster begins to use VLAN {hop.vlan} on {name}, but the file does not create "
                         f'it; if {name} has this VLAN, add "vlan {hop.vlan}" to its files'
                     )
                     file = state.switches[name].configuration.ledger.source
-                    yield segment, Unverified(file=file, reason=reason, needs_input=True)
+                    yield switch_vlan, Unverified(file=file, reason=reason, needs_input=True)
 
     def _lines_at(self, state: SiteState, hop: HostHop | PortHop) -> Iterator[tuple[str, IgnoredLine]]:
         """Yield each line that applies to a hop, with the name of its device."""
@@ -234,15 +234,15 @@ def _may_act_on(ruleset: Ruleset, host: Host, packet: Packet) -> bool:
         return True
 
 
-def _undeclared_vlans(state: SiteState) -> set[VlanSegment]:
+def _undeclared_vlans(state: SiteState) -> set[_SwitchVlan]:
     """Return the VLANs whose existence on a switch its file leaves open. An access port creates its VLAN."""
-    segments = set()
+    undeclared = set()
     for name, switch in state.switches.items():
         access_vlans = {port.vlan for port in switch.ports.values() if port.mode == "access"}
         for vlan in state.setting.vlans - access_vlans:
             if switch.device.has_vlan(vlan) is None:
-                segments.add(VlanSegment(name, vlan))
-    return segments
+                undeclared.add((name, vlan))
+    return undeclared
 
 
 def _hops(state: SiteState) -> list[HostHop | PortHop]:

@@ -6,10 +6,14 @@ from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from ipaddress import ip_address
-from typing import NamedTuple
 
 from multicast_harness._internal.site.devices import Device, Port, RoutedInterface
-from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
+from multicast_harness._internal.site.link_rules import Segment, VlanMembership, segment_of
+from multicast_harness._internal.site.port_index import (
+    carried_vlans,
+    routed_segment,
+    untagged_vlan,
+)
 
 JUMBO = 9000
 """The MTU that hosts use for jumbo frames. A switch's MTU may vary above this size without any effect."""
@@ -17,14 +21,6 @@ End = tuple[str, str]
 """A switch, and one of its LAGs or of its ports that are in no LAG."""
 Tag = int | None
 """The VLAN tag of a frame, or None for an untagged frame."""
-
-
-class BridgeSegment(NamedTuple):
-    """A VLAN on one switch. ``bridge`` is empty unless the platform allows several bridges."""
-
-    switch: str
-    bridge: str
-    vlan: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,19 +33,17 @@ class AttachedPort:
     @property
     def vlans(self) -> frozenset[int]:
         """The VLANs that the port carries, including the tagged voice VLAN of an access port."""
-        voice = str(self.port.settings.get("voice_vlan", ""))
-        has_voice = self.port.mode == "access" and voice.isdecimal()
-        if has_voice:
-            return member_vlans(self.port) | {int(voice)}
-        return member_vlans(self.port)
+        return carried_vlans(self.port)
 
-    def vlan(self, tag: Tag) -> int | None:
-        """Return the VLAN that the port sends and receives with a tag, or None if there is no such VLAN."""
-        untagged = untagged_vlan(self.port)
-        if tag is not None and tag == untagged:
-            return None  # The port sends its native VLAN without the tag, so the replies would not arrive.
-        vlan = untagged if tag is None else tag
-        return vlan if vlan in self.vlans else None
+    @property
+    def bridge(self) -> str:
+        """The port's bridge, if the platform allows several."""
+        return self.port.bridge
+
+    @property
+    def membership(self) -> VlanMembership:
+        """The tagged and untagged VLANs of the port."""
+        return VlanMembership(untagged=untagged_vlan(self.port), allows=self.vlans.__contains__)
 
     def tag(self, vlan: int) -> Tag:
         """Return the tag that frames of a VLAN would have on the port."""
@@ -76,7 +70,7 @@ class Fabric:
         for end in links:
             if end in attachments:
                 self._link_ends.setdefault(attachments[end].switch, []).append(end)
-        self._domains: dict[BridgeSegment, frozenset[BridgeSegment]] = {}
+        self._domains: dict[Segment, frozenset[Segment]] = {}
 
     def has_vlan(self, switch: str, vlan: int) -> bool:
         """Return whether a VLAN may be active on a switch.
@@ -93,24 +87,23 @@ class Fabric:
         declares_no_vlans = not device.vlans
         return vlan in self._known_vlans or declares_no_vlans
 
-    def segment(self, end: End, tag: Tag) -> BridgeSegment | None:
+    def segment(self, end: End, tag: Tag) -> Segment | None:
         """Return the segment that a port exchanges frames with, or None if the port drops such frames."""
         attachment = self.attachments.get(end)
         if attachment is None:
             return None
-        vlan = attachment.vlan(tag)
-        if vlan is None or not self.has_vlan(attachment.switch, vlan):
-            return None
-        return BridgeSegment(attachment.switch, attachment.port.bridge, vlan)
+        return self._if_active(segment_of(attachment, tag))
 
-    def interface_segment(self, switch: str, interface: RoutedInterface) -> BridgeSegment | None:
+    def interface_segment(self, switch: str, interface: RoutedInterface) -> Segment | None:
         """Return the segment of a VLAN interface, or None if the interface is not in an active VLAN."""
-        vlan = switched_vlan(self.devices[switch], interface)
-        if vlan is None or interface.is_down or not self.has_vlan(switch, vlan):
-            return None
-        return BridgeSegment(switch, interface.parent, vlan)
+        return self._if_active(routed_segment(switch, self.devices[switch], interface))
 
-    def far_segment(self, end: End, segment: BridgeSegment) -> BridgeSegment | None:
+    def _if_active(self, segment: Segment | None) -> Segment | None:
+        if segment is None or not self.has_vlan(segment.switch, segment.vlan):
+            return None
+        return segment
+
+    def far_segment(self, end: End, segment: Segment) -> Segment | None:
         """Return the segment that a link joins to ``segment``, or None if the link does not carry it."""
         if end not in self.links or end not in self.attachments:
             return None
@@ -119,7 +112,7 @@ class Fabric:
             return None
         return self.segment(self.links[end], tag)
 
-    def domain(self, segment: BridgeSegment) -> frozenset[BridgeSegment]:
+    def domain(self, segment: Segment) -> frozenset[Segment]:
         """Return the segments that form one broadcast domain with a segment."""
         if segment in self._domains:
             return self._domains[segment]
@@ -135,23 +128,12 @@ class Fabric:
             self._domains[member] = domain
         return domain
 
-    def _neighbours(self, segment: BridgeSegment) -> Iterator[BridgeSegment]:
+    def _neighbours(self, segment: Segment) -> Iterator[Segment]:
         """Yield the segments that one link joins to a segment."""
         for end in self._link_ends.get(segment.switch, ()):
             neighbour = self.far_segment(end, segment)
             if neighbour is not None:
                 yield neighbour
-
-
-def switched_vlan(device: Device, interface: RoutedInterface) -> int | None:
-    """Return the VLAN through which a layer 3 interface reaches the switch's ports.
-
-    Return None for a routed port, a subinterface or a loopback interface.
-    """
-    if interface.parent in device.bridges:
-        return interface.vlan or 1  # a bridge without VLAN filtering has its untagged frames in VLAN 1
-    is_subinterface = bool(interface.parent)
-    return None if is_subinterface else interface.vlan
 
 
 def is_enabled(ports: Mapping[str, Port], name: str) -> bool:

@@ -14,26 +14,25 @@ from enum import Enum, auto
 from functools import cached_property
 
 from multicast_harness._internal.site.devices import Device, Port, RoutedInterface
-from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
+from multicast_harness._internal.site.link_rules import Segment, segment_of
+from multicast_harness._internal.site.port_index import member_vlans, switched_vlan, untagged_vlan
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 from multicast_harness._internal.workflows.change_check.inventory import Inventory, Usage
 from multicast_harness._internal.workflows.change_check.switches.change import SwitchChange
 from multicast_harness._internal.workflows.change_check.switches.fabric import (
     JUMBO,
     AttachedPort,
-    BridgeSegment,
     End,
     Fabric,
     Tag,
     is_enabled,
-    switched_vlan,
 )
 from multicast_harness._internal.workflows.change_check.switches.link_aggregation import (
     VPC_PLATFORM,
     LagChanges,
 )
 
-_Domain = frozenset[BridgeSegment]
+_Domain = frozenset[Segment]
 
 
 class RemovalOutcome(Enum):
@@ -313,7 +312,7 @@ class Reachability:
         if outcome is not None:
             yield Removal(switch=switch, port=port, vlans=vlans, outcome=outcome, cut_off=cut_off)
 
-    def _edge_outcome(self, end: End, tag: Tag, segment: BridgeSegment) -> RemovalOutcome | None:
+    def _edge_outcome(self, end: End, tag: Tag, segment: Segment) -> RemovalOutcome | None:
         """Return the effect of a change to a port that does not lead to another known switch."""
         split = self._split(segment)
         endpoint = self._port_endpoint(end, tag)
@@ -334,7 +333,7 @@ class Reachability:
             return RemovalOutcome.UNKNOWN_PEERS
         return None
 
-    def _drain_outcome(self, end: End, segment: BridgeSegment) -> RemovalOutcome | None:
+    def _drain_outcome(self, end: End, segment: Segment) -> RemovalOutcome | None:
         """Return whether the other leg fully replaces a drained leg, or None for any other port."""
         if end not in self._drained:
             return None
@@ -364,9 +363,7 @@ class Reachability:
                 return False
         return True
 
-    def _link_outcome(
-        self, end: End, segment: BridgeSegment
-    ) -> tuple[RemovalOutcome | None, tuple[Endpoint, ...]]:
+    def _link_outcome(self, end: End, segment: Segment) -> tuple[RemovalOutcome | None, tuple[Endpoint, ...]]:
         """Return the effect of a change to a link between switches, and the endpoints that are cut off."""
         far = self.old.far_segment(end, segment)
         if far is None or self.new.far_segment(end, segment) == far:
@@ -379,7 +376,7 @@ class Reachability:
             return RemovalOutcome.DETOUR, ()
         return RemovalOutcome.REDUNDANT, ()
 
-    def _is_replaceable(self, end: End, segment: BridgeSegment) -> bool:
+    def _is_replaceable(self, end: End, segment: Segment) -> bool:
         """Return whether the remaining links of a domain forward everything that a lost link forwarded."""
         lost = self.old.attachments[end].port
         if lost.is_peer_link:
@@ -387,7 +384,7 @@ class Reachability:
         domain = self.new.domain(segment)
         for link_end in self.new.links:
             switch, _ = link_end
-            is_in_domain = BridgeSegment(switch, segment.bridge, segment.vlan) in domain
+            is_in_domain = Segment(switch, segment.bridge, segment.vlan) in domain
             if not is_in_domain or link_end not in self.new.attachments:
                 continue
             port = self.new.attachments[link_end].port
@@ -419,7 +416,7 @@ class Reachability:
     def _vlan_removal(self, switch: SwitchChange, vlans: tuple[int, ...]) -> Iterator[Removal]:
         """Yield the removal of some equivalent VLANs from a whole switch, if it has an effect."""
         vlan = vlans[0]  # One VLAN represents all of them.
-        split = self._split(BridgeSegment(switch=switch.name, bridge="", vlan=vlan))
+        split = self._split(Segment(switch=switch.name, bridge="", vlan=vlan))
         outcome, cut_off = split.partition
         if outcome is not None:
             yield Removal(switch=switch.name, vlans=vlans, outcome=outcome, cut_off=cut_off)
@@ -496,7 +493,7 @@ class Reachability:
             ends[switch].append((switch, port))
         return ends
 
-    def _split(self, segment: BridgeSegment) -> _Split:
+    def _split(self, segment: Segment) -> _Split:
         """Return how the change divides the old broadcast domain of a segment. The result is cached."""
         domain = self.old.domain(segment)
         if domain not in self._splits:
@@ -515,7 +512,7 @@ class Reachability:
                     moved.add(endpoint)
         return _Split(domains=new_domains, moved=frozenset(moved))
 
-    def _endpoints(self, segment: BridgeSegment) -> Iterator[Endpoint]:
+    def _endpoints(self, segment: Segment) -> Iterator[Endpoint]:
         """Yield the edge ports, the addresses and the VXLAN tunnels in a segment before the change."""
         switch = segment.switch
         for end in self._ends[switch]:
@@ -533,7 +530,7 @@ class Reachability:
         has_known_host = self._switches[switch].usage(port) is Usage.USED
         return Endpoint(switch=switch, port=port, tag=tag, is_certain=has_known_host)
 
-    def _new_segment(self, endpoint: Endpoint, old: BridgeSegment) -> BridgeSegment | None:
+    def _new_segment(self, endpoint: Endpoint, old: Segment) -> Segment | None:
         """Return the segment of an endpoint after the change, or None if the endpoint is detached."""
         if endpoint.port:
             return self.new.segment((endpoint.switch, endpoint.port), endpoint.tag)
@@ -546,11 +543,12 @@ class Reachability:
     def _new_interface(self, endpoint: Endpoint) -> RoutedInterface | None:
         return self._switches[endpoint.switch].new_addresses.get(endpoint.address)
 
-    def _is_moved(self, endpoint: Endpoint, old: BridgeSegment) -> bool:
+    def _is_moved(self, endpoint: Endpoint, old: Segment) -> bool:
         """Return whether the endpoint's own port or interface no longer attaches it to the same VLAN."""
         if endpoint.port:
             attachment = self.new.attachments.get((endpoint.switch, endpoint.port))
-            return attachment is None or attachment.vlan(endpoint.tag) != old.vlan
+            segment = None if attachment is None else segment_of(attachment, endpoint.tag)
+            return segment is None or segment.vlan != old.vlan
         if endpoint.address:
             interface = self._new_interface(endpoint)
             return interface is None or switched_vlan(self.new.devices[old.switch], interface) != old.vlan

@@ -13,6 +13,7 @@ from itertools import product
 
 from multicast_harness._internal.site.devices import STANDARD_MTU, Device, InterfaceKind, RoutedInterface
 from multicast_harness._internal.site.names import is_management_port
+from multicast_harness._internal.site.port_index import switched_vlan
 from multicast_harness._internal.workflows.change_check.inventory import monitors_mlag_peer
 from multicast_harness._internal.workflows.change_check.losses import ConnectivityLoss
 from multicast_harness._internal.workflows.change_check.switches.access_lists import stricter_lists
@@ -20,7 +21,6 @@ from multicast_harness._internal.workflows.change_check.switches.change import S
 from multicast_harness._internal.workflows.change_check.switches.fabric import (
     JUMBO,
     is_enabled,
-    switched_vlan,
 )
 from multicast_harness._internal.workflows.change_check.switches.loss_findings import Finding, address_cause
 from multicast_harness._internal.workflows.change_check.switches.port_settings import (
