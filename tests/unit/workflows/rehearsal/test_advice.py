@@ -133,6 +133,22 @@ def test_working_multicast_does_not_excuse_the_removal_of_its_querier(site):
     assert check_change(site("old", QUERIER), site("new"), multicast="works", lab=False).status == "failed"
 
 
+def test_strict_check_depends_on_a_default_with_which_both_versions_lose_multicast(site):
+    ports = "".join(
+        f"interface Ethernet{n}\n   description n{n}\n   switchport access vlan 20\n" for n in (1, 2, 3)
+    )
+    switch = f"! device: rack (DCS-7050SX3, EOS-4.30.5M)\nhostname rack\nvlan 20\n{ports}"
+    querier = "ip igmp snooping vlan 20 querier\nip igmp snooping vlan 20 querier address 10.7.20.1\n"
+    old, new = site("old", host=""), site("new", host="")
+    (old / "rack.conf").write_text(switch + querier)
+    (new / "rack.conf").write_text(switch)
+
+    report = check_change(old, new, strict=True, vlan=20, fencing="none", alternatives=2000, lab=False)
+
+    assert report.status == "unverified"
+    assert any(entry.parameter("reversed_by") for entry in report.result.assumptions)
+
+
 def test_unexplained_loss_is_repaired_only_by_unicast(site):
     old = site("old", NO_SNOOPING)
     on_hosts = site("hosts", NO_SNOOPING, host=BRIDGE_WITHOUT_SNOOPING)
@@ -207,15 +223,17 @@ def test_commands_of_a_doubtful_change_are_printed_only_on_request(site):
     new = site("new", transport="knet", host=BRIDGE_WITHOUT_SNOOPING)
     (new / "n1/etc/sysctl.conf").write_text("net.ipv4.conf.all.arp_ignore = 8\n")
     result = rehearse(old, new, lab=False)
-    accepted = rehearse(old, new, lab=False, accept=result.next_steps[0].accept)
+    advised = [value for step in result.next_steps for value in step.accept]
+    accepted = rehearse(old, new, lab=False, accept=advised)
 
     def has_commands(lines):
         return any("ifreload" in line for line in lines)
 
     lines = list(result.lines())
     assert not has_commands(lines)
-    assert result.next_steps[0].describe() in lines[-3]
-    assert result.end_state.unverified[0].reason in lines[-1]
+    assert result.next_steps[-1].describe() in lines[-2]
+    assert lines[-1] == result.verdict
+    assert "--no-lab" not in result.verdict
     assert has_commands(result.lines(show_all=True))
     assert result.as_data()["runbook"]["steps"][0]["commands"]
     assert (verdict(accepted), has_commands(accepted.lines())) == ("safe", True)

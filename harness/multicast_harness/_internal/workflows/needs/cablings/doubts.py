@@ -277,7 +277,12 @@ class _DoubtSearch:
         """Return a doubt if a step restricts a spare port behind which the switch of a link may be."""
         for link in self._cablings.possibly_outside:
             has_files = self._old.hosts[link.host].configuration is not None
+            chosen = self._cablings.placement.get(link)
+            # Behind another switch, a bond would keep its carrier and might not fail over.
+            is_single_card = has_files and len(link.uplink.cards) == 1
             for port in self._cablings.spare_ports:
+                if is_single_card and chosen and self._history.kind(port) == self._history.kind(chosen):
+                    continue  # The result already includes the same loss on the chosen port.
                 vlans = self._cablings.vlans_of(link)
                 if not has_files and not vlans:
                     vlans = member_vlans(port.settings)  # Such a host may use any tag and any bond.
