@@ -149,6 +149,18 @@ def test_strict_check_depends_on_a_default_with_which_both_versions_lose_multica
     assert any(entry.parameter("reversed_by") for entry in report.result.assumptions)
 
 
+def test_guessed_cause_of_a_stated_loss_can_fail_a_repair_but_not_pass_it(site):
+    switch = "version 15.2\nhostname rack\nvlan 20\ninterface Vlan20\n ip address 10.7.20.1 255.255.255.0\n"
+    for n in (1, 2, 3):
+        switch += f"interface GigabitEthernet1/0/{n}\n description n{n}\n switchport access vlan 20\n"
+    old, useless, repaired = site("old"), site("useless", host=BRIDGE_WITHOUT_SNOOPING), site("repaired")
+    for folder, addition in ((old, ""), (useless, ""), (repaired, "ip igmp snooping querier\n")):
+        (folder / "rack.conf").write_text(switch + addition)
+
+    assert rehearse(old, useless, multicast="lost", lab=False).status == "failed"
+    assert follow_advice(old, repaired, multicast="lost") == {"accept": "safe"}
+
+
 def test_unexplained_loss_is_repaired_only_by_unicast(site):
     old = site("old", NO_SNOOPING)
     on_hosts = site("hosts", NO_SNOOPING, host=BRIDGE_WITHOUT_SNOOPING)

@@ -102,9 +102,8 @@ def test_verdict_names_a_trunk_that_may_lead_to_a_querier(tmp_path, has_unknown_
 
     result = predict(tmp_path, site, steps=["restart corosync on n1"])
 
-    # Without a trunk, the cluster works only if the unverified default of its switches is wrong.
-    assert result.status == "unverified"
-    assert isinstance(result.unapplied[0], CablingQuestion)
+    assert result.status == ("unverified" if has_unknown_trunk else "failed")
+    assert isinstance(result.unapplied[0], CablingQuestion) is has_unknown_trunk
     assert (port in result.verdict) is has_unknown_trunk
 
 

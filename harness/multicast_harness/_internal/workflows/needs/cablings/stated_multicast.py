@@ -10,13 +10,13 @@ from dataclasses import replace
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.engine.runner.sensitivity import unknown_of
-from multicast_harness._internal.ingest.draft.measured_profiles import list_alternatives
+from multicast_harness._internal.ingest.draft.measured_profiles import SelectedDefault, list_alternatives
 from multicast_harness._internal.ingest.draft.site_network.hosts import OwnAddress
 from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.port_index import member_vlans
 from multicast_harness._internal.site.vlan_ranges import format_vlans
-from multicast_harness._internal.site_options import MULTICAST_LOST, MULTICAST_WORKS
+from multicast_harness._internal.site_options import MULTICAST_LOST
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.catalogue import corosync_needs, multicast_group
 from multicast_harness._internal.workflows.needs.delivery import Connection, Health
@@ -67,30 +67,39 @@ def _flooding(state: SiteState, vlans: frozenset[int]) -> SiteState:
 def with_stated_multicast(versions: Versions, site: Site) -> Versions:
     """Return versions whose OLD has the stated multicast, or else an assumption about the contradiction."""
     stated, old = site.options.multicast, versions.states[0]
-    connections = multicast_connections(old) if stated else []
-    if not connections or bool(lost_connections(old)) == (stated == MULTICAST_LOST):
+    if not stated or not multicast_connections(old):
         return versions
-    setting, code = old.setting, AssumptionCode.START_MISMATCH
-    reason = f"--multicast {stated} contradicts the files of OLD; run mcast diagnose to find the difference"
-    if stated == MULTICAST_WORKS:
-        if vlans := vlans_to_flood(old):
-            setting, code = replace(setting, flooded_vlans=vlans), AssumptionCode.QUERIER
-            reason = (
-                f"multicast works today, so the switches are assumed to flood {format_vlans(sorted(vlans))}"
-            )
-    elif not versions.states[1].config.transport.needs_multicast:
+    is_lost = stated == MULTICAST_LOST
+    if bool(lost_connections(old)) == is_lost:
+        return versions
+    if is_lost and not versions.states[1].config.transport.needs_multicast:
         return versions  # The cause does not matter, and ``with_lost_multicast`` adds the loss.
+
+    setting, file = old.setting, site.arguments[0] if site.arguments else ""
+    if vlans := vlans_to_flood(old):
+        setting = replace(setting, flooded_vlans=vlans)
+        reason = f"multicast works today, so the switches are assumed to flood {format_vlans(sorted(vlans))}"
+        assumption = AssumptionCode.QUERIER.assumption(file=file, reason=reason)
+    elif is_lost and (selected := _default_that_loses_multicast(old)):
+        # This guess lets a useless repair fail. It withholds a pass, because the real cause may differ.
+        setting = replace(setting, selected_default=selected)
+        reason = f"multicast is assumed to be lost because {selected.text}"
+        assumption = AssumptionCode.PROFILE_VALUE.assumption(
+            file=file, reason=reason, reversed_by=selected.key
+        )
     else:
-        defaults = MulticastDelivery(old).used_defaults(connections[0])
-        for selected in list_alternatives(map(unknown_of, defaults)):
-            candidate = replace(old.setting, selected_default=selected)
-            if lost_connections(replace(old, setting=candidate)):
-                setting, code = candidate, AssumptionCode.PROFILE_VALUE
-                reason = f"the stated loss of multicast appears if {selected.text}, so that value is used"
-                break
-    assumption = code.assumption(file=site.arguments[0] if site.arguments else "", reason=reason)
+        reason = f"--multicast {stated} contradicts the files of OLD"
+        assumption = AssumptionCode.START_MISMATCH.assumption(file=file, reason=reason)
     states = tuple(replace(state, setting=setting) for state in versions.states)
     return replace(versions, states=states, assumptions=(assumption, *versions.assumptions))
+
+
+def _default_that_loses_multicast(old: SiteState) -> SelectedDefault | None:
+    defaults = MulticastDelivery(old).used_defaults(multicast_connections(old)[0])
+    for selected in list_alternatives(map(unknown_of, defaults)):
+        if lost_connections(replace(old, setting=replace(old.setting, selected_default=selected))):
+            return selected
+    return None
 
 
 def untested_condition(old: SiteState, state: SiteState) -> str:
