@@ -425,6 +425,7 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
         "Host.rules_on": "firewall_accepts",
         "Host.take_only": "enable_rp_filter",
     },
+    "engine.model.paths": {"packet_sizes": "net.protocols.fragments:packet_sizes"},
     "engine.model.probe_driver": {"Moments": "ProgramClock", "ProgramAtWork": "ProgramDriver"},
     "engine.model.report_refresh": {"Trail": "RefreshCache"},
     "engine.model.simulation": {"World": "Simulation"},
@@ -489,6 +490,7 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
     "engine.runner.load": {
         "ALONE_DELIVERIES_A_SECOND": "EXCLUSIVE_DELIVERIES_PER_SECOND",
         "ALONE_HOSTS": "EXCLUSIVE_HOSTS",
+        "CpuLoad": "_cpu_load:CpuLoad",
         "DELIVERIES_A_PLACE": "DELIVERIES_PER_SLOT",
         "EFFORT": "COST_FACTORS",
         "HOSTS_A_PLACE": "HOSTS_PER_SLOT",

@@ -31,6 +31,7 @@ from multicast_harness._internal.analysis.observations.model import (
     ProgramRecord,
     Queried,
     QueueLoad,
+    ReassemblyState,
     Record,
     Remark,
     Sent,
@@ -106,6 +107,8 @@ class History:
         self.connections = ConnectionLog()
         self.port_states: list[PortState] = []
         self.queue_loads: list[QueueLoad] = []
+        self.reassembly: dict[tuple[str, int], list[ReassemblyState]] = {}
+        """The changes of each reassembly memory, keyed by host and IP version."""
         self.userspace_routers: list[str] = []
         self.host_checks: dict[tuple[int, str, str, str], HostChecked] = {}
         """The diagnoses of host state, keyed by stream, sender, incoming and outgoing interface."""
@@ -157,6 +160,8 @@ class History:
                     self.port_states.append(record)
                 case QueueLoad():
                     self.queue_loads.append(record)
+                case ReassemblyState():
+                    self.reassembly.setdefault((record.host, record.version), []).append(record)
                 case ConnectionsProbed() | NeighbourFault():
                     self.connections.add(record)
                 case UserspaceRouting():
@@ -311,7 +316,8 @@ class History:
     def impaired_until(self, at_s: float) -> tuple[HostDisturbance, ...]:
         """Return the packet drops and scheduling delays that occurred on the test host up to ``at_s``.
 
-        Such events are recorded with a delay, so the result also includes slightly later records.
+        Such events are recorded with a delay, so the result also includes slightly later records. A
+        stall is recorded when it ends, but counts from its start.
         """
         told_s = at_s + REPORTED_EVERY_REAL_S * self.plan.speed + self._held_s
-        return tuple(record for record in self.impairments if record.at_s <= told_s)
+        return tuple(record for record in self.impairments if record.at_s - record.late_s <= told_s)

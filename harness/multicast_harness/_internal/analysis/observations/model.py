@@ -185,6 +185,10 @@ class StepExecuted:
     devices: tuple[str, ...] = ()
 
 
+STALL = "stall"
+LOGGED_PAUSE = "pause"
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class HostDisturbance:
     """A packet drop, delay or crash caused by the test host rather than by the scenario.
@@ -192,6 +196,9 @@ class HostDisturbance:
     ``what`` is "backlog" (the kernel's per-CPU queue dropped ``count`` frames), "socket" (a receive buffer of
     ``host`` overflowed), "capture", "late" (the lab's event loop ran ``late_s`` behind), or "aborted" (the
     installed corosync on ``host`` aborted because of a race while the cluster was starting).
+
+    ``STALL`` means that a processor, or a program on ``host``, could not run for ``late_s``. ``LOGGED_PAUSE``
+    is corosync's own report of such a stall. For both, ``detail`` is a clause that gives the evidence.
     """
 
     at_s: float
@@ -199,6 +206,7 @@ class HostDisturbance:
     count: int = 0
     host: str = ""
     late_s: float = 0.0
+    detail: str = ""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -441,6 +449,16 @@ class QueueLoad:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class ReassemblyState:
+    """A host's reassembly memory for an IP version has become full, or has room again."""
+
+    at_s: float
+    host: str
+    version: int
+    full: bool
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class ConnectionsProbed:
     """The result of probing the ``connections`` entry ``name``. The probe began at ``at_s``.
 
@@ -573,6 +591,7 @@ Record = (
     | NodeBooted
     | PortState
     | QueueLoad
+    | ReassemblyState
     | ConnectionsProbed
     | NeighbourFault
     | HostChecked

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 from multicast_harness._internal.analysis.observations.model import Record
 from multicast_harness._internal.engine.common.base import Backend, Emit, Options
+from multicast_harness._internal.engine.common.processor_watch import ProcessorWatch
 from multicast_harness._internal.engine.common.programs import (
     Advance,
     Call,
@@ -26,6 +27,7 @@ from multicast_harness._internal.engine.runner.folder import LOG
 from multicast_harness._internal.engine.runner.pool import GRACE_PER_HOST_S, GRACE_S
 from multicast_harness._internal.engine.runner.workers import Worker, check_host
 from multicast_harness._internal.errors import HarnessError, LabError
+from multicast_harness._internal.net.sockets.system_calls import memfd_create
 from multicast_harness._internal.plan.types.model import Plan
 
 if TYPE_CHECKING:
@@ -53,6 +55,8 @@ class _ChildConnection:
         self._log = options.folder / LOG
         self._grace_s = GRACE_S + GRACE_PER_HOST_S * len(plan.hosts)
         self._is_idle = False
+        self._processors = ProcessorWatch(memfd_create("stalls"))
+        options = replace(options, stall_log=self._processors.log)
         self._socket, theirs = socket.socketpair()
         with theirs:
             self._worker = Worker(
@@ -60,7 +64,7 @@ class _ChildConnection:
                 self._log,
                 plan,
                 "",
-                needs=(theirs.fileno(),),
+                needs=(theirs.fileno(), self._processors.log),
             )
 
     def exchange(self, request: Request | None) -> Reply:
@@ -100,6 +104,7 @@ class _ChildConnection:
             self._socket.close()
             self._worker.kill()
             self._worker.reap()
+            self._processors.close()
 
 
 class _SocketController:

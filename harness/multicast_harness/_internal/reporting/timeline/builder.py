@@ -235,7 +235,7 @@ def _impaired(record: HostDisturbance) -> str:
         return abort
     if record.count:
         return f"this host dropped {count(record.count, 'frame')} ({record.what})"
-    return f"this host fell {format_time(record.late_s)} behind schedule (in scenario time)"
+    return record.detail or f"this host fell {format_time(record.late_s)} behind schedule (in scenario time)"
 
 
 # Timeline events for the kronosnet links and the data MTU of cluster nodes.

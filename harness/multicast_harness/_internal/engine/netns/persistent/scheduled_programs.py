@@ -92,6 +92,10 @@ class ScheduledPrograms:
         """Record all exits and all output so far."""
         self._supervisor.flush()
 
+    def has_paused_program(self, host: str) -> bool:
+        """Return whether a program on a host has been paused deliberately."""
+        return self._supervisor.has_paused_program(host)
+
     def close(self) -> None:
         """Kill the programs."""
         self._supervisor.close()
