@@ -163,8 +163,10 @@ def main() -> int:
     parser.add_argument("--kernel", default="", help="a version or a path; the default is the newest")
     arguments = parser.parse_args()
     cases = [Case(seed) for seed in range(arguments.first, arguments.first + arguments.count)]
-    machine.GUEST = machine.GUEST.with_name("broadcast_guest.py")
-    measured = machine.run(cache.find(arguments.kernel), {"cases": [case.job() for case in cases]})["pairs"]
+    guest = machine.GUEST.with_name("broadcast_guest.py")
+    measured = machine.run(cache.find(arguments.kernel), {"cases": [case.job() for case in cases]}, guest)[
+        "pairs"
+    ]
     totals = Counter[str]()
     with tempfile.TemporaryDirectory() as folder:
         for case, pairs in zip(cases, measured, strict=True):

@@ -10,7 +10,6 @@ import os
 import socket
 import sys
 import time
-import traceback
 from contextlib import suppress
 from pathlib import Path
 
@@ -50,14 +49,11 @@ def measure(case):
     return sorted(pair for pair in pairs if pair[0] != pair[1])
 
 
+def main(folder):
+    job = json.loads((folder / "job.json").read_text())
+    guest.prepare(Path(job["ifupdown2"]))
+    return {"pairs": [measure(case) for case in job["cases"]]}
+
+
 if __name__ == "__main__" and os.getpid() == 1:
-    try:
-        job = json.loads(Path(sys.argv[1], "job.json").read_text())
-        guest.prepare(Path(job["ifupdown2"]))
-        result = {"pairs": [measure(case) for case in job["cases"]]}
-    except Exception:  # noqa: BLE001  the host reports it
-        result = {"error": traceback.format_exc()}
-    guest.mount("none", "/run", "hostfs", options=sys.argv[1])
-    Path("/run/result.json").write_text(json.dumps(result))
-    guest.libc.sync()
-    guest.libc.reboot(guest.POWER_OFF)
+    guest.run_as_init(main)

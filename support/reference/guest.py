@@ -244,12 +244,17 @@ def main(folder):
     return measure(job, output) | {"output": "".join(output), "kernel": os.uname().release}
 
 
-if __name__ == "__main__":
+def run_as_init(run_job):
+    """Call a function with the folder of the job, store its result there, and power off."""
     try:
-        result = main(Path(sys.argv[1]))
+        result = run_job(Path(sys.argv[1]))
     except Exception:  # noqa: BLE001  the host reports it
         result = {"error": traceback.format_exc()}
     mount("none", "/run", "hostfs", options=sys.argv[1])
     Path("/run/result.json").write_text(json.dumps(result))
     libc.sync()
     libc.reboot(POWER_OFF)
+
+
+if __name__ == "__main__":
+    run_as_init(main)

@@ -17,7 +17,7 @@ IFUPDOWN2 = CACHE / "ifupdown2"
 TIMEOUT_S = 900
 
 
-def run(kernel: Path, job: dict) -> dict:
+def run(kernel: Path, job: dict, guest: Path = GUEST) -> dict:
     """Run a job and return its result. The kernel mounts the host's file system read-only."""
     with tempfile.TemporaryDirectory(prefix="mcast-reference-") as name:
         folder = Path(name)
@@ -31,7 +31,7 @@ def run(kernel: Path, job: dict) -> dict:
                 "PATH=/usr/sbin:/usr/bin:/sbin:/bin",
                 "PYTHONHASHSEED=0",
             ),
-            *("--", "-S", "-P", GUEST, folder),
+            *("--", "-S", "-P", guest, folder),
         )
         with (folder / "console").open("w") as console:
             process = subprocess.Popen(
@@ -56,13 +56,13 @@ def run(kernel: Path, job: dict) -> dict:
     return result
 
 
-def run_cached(kernel: Path, job: dict, cache: Path) -> dict:
+def run_cached(kernel: Path, job: dict, cache: Path, guest: Path = GUEST) -> dict:
     """Like ``run``, but reuse the stored result of the same job, kernel and guest program."""
-    key = hashlib.sha256(json.dumps(job, sort_keys=True).encode() + GUEST.read_bytes()).hexdigest()
+    key = hashlib.sha256(json.dumps(job, sort_keys=True).encode() + guest.read_bytes()).hexdigest()
     path = cache / kernel.parent.name / f"{key[:24]}.json"
     if not path.exists():
         path.parent.mkdir(parents=True, exist_ok=True)
         partial = path.with_suffix(f".{os.getpid()}")
-        partial.write_text(json.dumps(run(kernel, job)))
+        partial.write_text(json.dumps(run(kernel, job, guest)))
         partial.replace(path)
     return json.loads(path.read_text())

@@ -21,15 +21,15 @@ BONDS = {
 
 
 @pytest.fixture
-def measure(monkeypatch):
+def measure():
     try:
         kernel = cache.find()
     except HostError as error:
         pytest.skip(str(error))
-    monkeypatch.setattr(machine, "GUEST", machine.GUEST.with_name("broadcast_guest.py"))
+    guest = machine.GUEST.with_name("broadcast_guest.py")
 
     def run(cases):
-        result = machine.run_cached(kernel, {"cases": cases}, machine.CACHE / "reference")
+        result = machine.run_cached(kernel, {"cases": cases}, machine.CACHE / "reference", guest)
         return [set(map(tuple, pairs)) for pairs in result["pairs"]]
 
     return run

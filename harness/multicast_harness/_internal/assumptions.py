@@ -145,6 +145,8 @@ class AssumptionCode(StrEnum):
     NODE_PLACEMENT = "node-placement", AssumptionKind.GUESS
     NETWORK_PLACEMENT = "network-placement", AssumptionKind.GUESS
     QUORUM_DEVICE_PLACEMENT = "quorum-device-placement", AssumptionKind.GUESS
+    GATEWAY_PLACEMENT = "gateway-placement", AssumptionKind.GUESS
+    NAME_RESOLUTION = "name-resolution", AssumptionKind.GUESS
     SWITCH_LINK = "switch-link", AssumptionKind.GUESS
     LINK_PORTS = "link-ports", AssumptionKind.GUESS
     SUBNET = "subnet", AssumptionKind.GUESS

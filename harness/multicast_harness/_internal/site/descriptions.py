@@ -17,6 +17,11 @@ INTERFACE = re.compile(
     r"(?<![A-Za-z0-9.])(?:en[opsx]\d[a-z0-9]*|enx[0-9a-f]{12}|(?:eth|em|nic|bond|p\d+p)\d+)(?![A-Za-z0-9])"
 )
 """Matches the usual names of a Linux host's network cards and bonds."""
+UPSTREAM = re.compile(
+    r"(?<![a-z])(?:gateway|gw|router|rtr|firewall|fw|(?:pf|opn)sense|uplink|upstream|core|spine)(?![a-z])",
+    re.I,
+)
+"""Matches the labels of ports that lead to a router, or towards the rest of the network."""
 BULK_TRAFFIC = re.compile(
     r"(?<![a-z0-9])(?:ceph|storage|iscsi|nfs|san|drbd|backup|migration|vms?|guests?)\d*(?![a-z0-9])", re.I
 )

@@ -203,6 +203,8 @@ class RoutedInterface:
     description: str = ""
     acl_in: str = ""
     acl_out: str = ""
+    virtual_addresses: tuple[str, ...] = ()
+    """The addresses that the interface shares with other routers, as with VRRP or HSRP."""
     is_anycast: bool = False
     """Whether the interface is an anycast gateway, whose address other switches have too."""
     is_unnumbered: bool = False

@@ -14,6 +14,7 @@ from support.sites.editing import sub
 BY_NAME = {procedure.name: procedure for procedure in PROCEDURES}
 PVE1 = "pve1/etc/network/interfaces"
 WRONG_ADDRESS = sub(PVE1, r"10\.50\.0\.11", "10.50.0.111")
+LINK0_BROKEN = {"link0": "broken", "subnet:10.50.0.0/24": "broken"}
 COMMENT = sub(PVE1, "#Ceph", "#Storage")
 
 
@@ -42,9 +43,9 @@ def faults(report):
     [
         ("add-redundant-link", {"link2"}),
         ("enable-firewall", {"ceph-monitors", "ceph-public"}),
-        ("add-node", {"link1"}),
+        ("add-node", {"link1", "subnet:172.21.0.0/24"}),
         ("add-quorum-device", {"qdevice"}),
-        ("move-heartbeat-vlan", {"link1"}),
+        ("move-heartbeat-vlan", {"link1", "subnet:172.21.0.0/24"}),
     ],
 )
 def test_mistake_breaks_a_need_that_the_correct_version_keeps(tmp_path, monkeypatch, name, broken):
@@ -77,7 +78,7 @@ def test_lost_redundancy_can_be_accepted(accepted, exit_code):
         sub("tor-a.cfg", "^  description pve1 eno1 corosync$", r"\g<0>\n  shutdown"), accept_degraded=accepted
     )
 
-    assert faults(report) == {"link0": "broken"}
+    assert faults(report) == LINK0_BROKEN
     assert report.exit_code is exit_code
 
 
@@ -94,14 +95,14 @@ def test_remaining_fault_fails_only_if_health_is_required(required, exit_code):
 def test_link_without_jumbo_frames_keeps_quorum_if_another_link_limits_the_packet_size():
     report = check(*BY_NAME["jumbo-frames"].mistaken.edits)
 
-    assert faults(report) == {"link0": "broken"}
+    assert faults(report) == LINK0_BROKEN
 
 
 @pytest.mark.slow
 def test_address_of_a_switch_is_a_duplicate():
     report = check(sub("tor-a.cfg", r"10\.10\.0\.2/", "10.10.0.12/"))
 
-    assert faults(report) == dict.fromkeys(("link1", "ssh", "api"), "broken")
+    assert faults(report) == dict.fromkeys(("link1", "ssh", "api", "subnet:10.10.0.0/24"), "broken")
 
 
 def test_named_flow_is_a_need():

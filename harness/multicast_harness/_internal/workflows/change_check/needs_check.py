@@ -23,6 +23,7 @@ from multicast_harness._internal.workflows.needs.cablings.snooping import questi
 from multicast_harness._internal.workflows.needs.catalogue import list_needs
 from multicast_harness._internal.workflows.needs.cluster_versions import NoClusterError
 from multicast_harness._internal.workflows.needs.delivery import Health
+from multicast_harness._internal.workflows.needs.end_state.results import end_state_needs
 from multicast_harness._internal.workflows.needs.flows import NamedFlow
 from multicast_harness._internal.workflows.needs.lost_multicast import with_lost_multicast
 from multicast_harness._internal.workflows.needs.reloading import (
@@ -159,18 +160,24 @@ class NeedsCheck:
 
     def _validate_ignored_needs(self) -> None:
         """Raise ArgumentError if the user excludes a need that neither version has."""
+        if not self.old.setting.ignored:
+            return
         need_names = {need.name for need in (*list_needs(self.old), *list_needs(self.new))}
+        need_names.update(*end_state_needs(self.before, self.after))
         for name in sorted(self.old.setting.ignored):
             if name not in need_names:
                 choices = ", ".join(sorted(need_names))
                 raise ArgumentError("ignore_needs", f'"{name}" is not a need; use one of: {choices}')
 
     @cached_property
+    def _changes(self) -> list[NeedChange]:
+        return _need_changes(self.before, self.after)
+
+    @cached_property
     def comparison(self) -> NeedsComparison:
         """The needs before and after the change."""
-        changes = _need_changes(self.before, self.after)
         return NeedsComparison(
-            changes=tuple(map(self._with_certainty, changes)),
+            changes=tuple(map(self._with_certainty, self._changes)),
             fenced=self.after.membership.fenced,
             assumptions=(
                 *self._versions.assumptions,
@@ -196,13 +203,12 @@ class NeedsCheck:
         return find_cabling_doubt(self.cablings, (self.old, self.new), self._evaluate_cabling)
 
     def _evaluate_cabling(self, alternative: Alternative | None) -> Evaluation:
-        before, after = self.before, self.after
+        after, changes = self.after, self._changes
         if alternative is not None:
             before, after = Assessment(alternative.apply(self.old)), Assessment(alternative.apply(self.new))
-        return Evaluation(
-            is_harmful=any(map(self._is_failure, _need_changes(before, after))),
-            ranks={name: need.health.rank for name, need in after.needs.items()},
-        )
+            changes = _need_changes(before, after)
+        ranks = {name: need.health.rank for name, need in after.needs.items()}
+        return Evaluation(is_harmful=any(map(self._is_failure, changes)), ranks=ranks)
 
     def cabling_notes(self) -> list[str]:
         """Return the guessed cabling as lines of text, if the verdict depends on it."""
@@ -240,7 +246,10 @@ class NeedsCheck:
                 if doubt is not None:
                     continue
                 reason += ", if the guessed cabling is correct"
-            yield Unverified(file=self.source, reason=reason)
+            if change.latest.remedy:
+                yield Unverified(file="", reason=reason, remedy=change.latest.remedy, needs_input=True)
+            else:
+                yield Unverified(file=self.source, reason=reason, code=change.latest.doubt)
 
     def tracking_assumptions(self) -> Iterator[Assumption]:
         """Yield an assumption for each UDP port that starts to depend on connection tracking."""
@@ -294,9 +303,10 @@ def flooding_doubts(old: SiteState, states: Iterable[SiteState], source: str) ->
 
 
 def _need_changes(before: Assessment, after: Assessment) -> list[NeedChange]:
-    removed_names = [name for name in before.needs if name not in after.needs]
-    names = [*after.needs, *removed_names]
-    return [NeedChange(before=before.needs.get(name), after=after.needs.get(name)) for name in names]
+    old_end_state, new_end_state = end_state_needs(before, after)
+    old_needs, new_needs = before.needs | old_end_state, after.needs | new_end_state
+    names = [name for name in new_needs | old_needs if name not in after.state.setting.ignored]
+    return [NeedChange(before=old_needs.get(name), after=new_needs.get(name)) for name in names]
 
 
 def check_needs(old: Site, new: Site, fencing: str | None, options: NeedOptions) -> NeedsCheck | None:

@@ -10,6 +10,7 @@ from functools import cached_property
 from itertools import combinations
 from weakref import WeakKeyDictionary
 
+from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.net.protocols.firewall.packet import UDP
 from multicast_harness._internal.site.cluster import ClusterConfig, LinkMode
 from multicast_harness._internal.workflows.needs.catalogue import (
@@ -24,7 +25,6 @@ from multicast_harness._internal.workflows.needs.delivery import (
     ConnectionOutcome,
     Health,
     TracedRoute,
-    Tracer,
 )
 from multicast_harness._internal.workflows.needs.membership import (
     Membership,
@@ -34,6 +34,7 @@ from multicast_harness._internal.workflows.needs.membership import (
 from multicast_harness._internal.workflows.needs.multicast import MulticastDelivery
 from multicast_harness._internal.workflows.needs.outcome_cache import OutcomeCache
 from multicast_harness._internal.workflows.needs.state import SiteState, cluster_nodes
+from multicast_harness._internal.workflows.needs.tracer import Tracer
 
 Pair = tuple[str, str]
 _MEMBERSHIPS: WeakKeyDictionary[SiteState, Membership] = WeakKeyDictionary()
@@ -56,6 +57,10 @@ class NeedResult:
     pairs: Mapping[Pair, Health] = field(default_factory=dict)
     place: tuple[str, int] | None = None
     """The file and line of the firewall rule that the reason cites."""
+    doubt: AssumptionCode | None = None
+    """The code with which the user can accept that the state of the need is unknown."""
+    remedy: str = ""
+    """As in ``ConnectionOutcome``. The user must follow it, and cannot accept the doubt instead."""
 
     @property
     def is_outage(self) -> bool:
@@ -79,8 +84,10 @@ class Assessment:
 
     def __init__(self, state: SiteState) -> None:
         self.state = state
-        tracer = Tracer(state.powered_hosts, state.switching, state.firewall, state.setting.direct_cables)
-        self._traced = OutcomeCache(state, tracer.evaluate)
+        self.tracer = Tracer(
+            state.powered_hosts, state.switching, state.firewall, state.setting.direct_cables
+        )
+        self._traced = OutcomeCache(state, self.tracer.evaluate)
         self._multicast = MulticastDelivery(state)
         self._outcomes: dict[Connection, ConnectionOutcome] = {}
 
@@ -244,7 +251,7 @@ class Assessment:
                 worst_by_pair[pair] = health
 
         outcomes = [*need.faults, *map(self.outcome, failing)]
-        worst = max(outcomes, key=_severity, default=ConnectionOutcome())
+        worst = max(outcomes, key=severity, default=ConnectionOutcome())
         return NeedResult(
             name=need.name,
             title=need.title,
@@ -314,7 +321,7 @@ class Assessment:
         return "too few nodes are running"
 
 
-def _severity(outcome: ConnectionOutcome) -> tuple[int, bool]:
+def severity(outcome: ConnectionOutcome) -> tuple[int, bool]:
     """Rank an outcome by its health. Of two equal faults, a certain one outranks a guess."""
     return outcome.health.rank, not outcome.is_guess
 

@@ -151,10 +151,10 @@ def _add_link(
             source=source,
             needs_equal_mtus=compares_mtus,
         )
-        need.connections += _link_connections(connection, config, number)
+        need.connections += link_connections(connection, config, number)
 
 
-def _link_connections(connection: Connection, config: ClusterConfig, number: int) -> list[Connection]:
+def link_connections(connection: Connection, config: ClusterConfig, number: int) -> list[Connection]:
     """Return the traffic on one link in one direction, with the ports and sizes of the transport."""
     if config.transport is Transport.KNET:
         return [_knet_connection(connection, config, number)]

@@ -6,7 +6,7 @@ that crosses it today. It can decide the result of a change only where the traff
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable, Iterator
+from collections.abc import Callable, Hashable, Iterable, Iterator
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Generic, NamedTuple, TypeVar
@@ -18,6 +18,7 @@ from multicast_harness._internal.workflows.needs.delivery import Connection, Tra
 from multicast_harness._internal.workflows.needs.hops import HostHop, PortHop
 from multicast_harness._internal.workflows.needs.state import SiteState
 
+RouteSource = Callable[[SiteState], Iterable[tuple[Need, Connection, TracedRoute]]]
 _Hop = TypeVar("_Hop", HostHop, PortHop)
 
 
@@ -87,15 +88,27 @@ class _ProvenTraffic:
     largest_size: int = 0
 
 
-class ProvenPaths:
-    """The traffic of the needs at each card and port of a running site."""
+def traced_routes(state: SiteState) -> Iterator[tuple[Need, Connection, TracedRoute]]:
+    """Yield each route of each connection that the cluster needs in a state."""
+    assessment = Assessment(state)
+    for need in list_needs(state):
+        if need.name in state.setting.ignored:
+            continue
+        for connection in need.connections:
+            for route in assessment.routes(connection):
+                yield need, connection, route
 
-    def __init__(self, running: SiteState) -> None:
+
+class ProvenPaths:
+    """The traffic of the needs at each card and port of a running site. ``trace`` selects the needs."""
+
+    def __init__(self, running: SiteState, trace: RouteSource = traced_routes) -> None:
+        self._trace = trace
         self._active: dict[Hashable, _ProvenTraffic] = {}
         self._available: dict[Hashable, _ProvenTraffic] = {}
         """Like ``_active``, but with the traffic that a standby link could take over."""
         self._vlans: set[tuple[str, int]] = set()
-        for _, connection, route in traced_routes(running):
+        for _, connection, route in trace(running):
             for hop in route.hops:
                 if isinstance(hop, PortHop):
                     self._vlans.update((switch, hop.vlan) for switch in hop.switches)
@@ -123,7 +136,7 @@ class ProvenPaths:
         """Return the hops at which the traffic of another state of the site is new."""
         cards: dict[Hashable, NewCrossing[HostHop]] = {}
         ports: dict[Hashable, NewCrossing[PortHop]] = {}
-        for need, connection, route in traced_routes(state):
+        for need, connection, route in self._trace(state):
             for hop in route.hops:
                 aspects = self._new_aspects(connection, route, hop, _places(hop))
                 if not aspects:
@@ -156,17 +169,6 @@ class ProvenPaths:
             if route.size > traffic.largest_size:
                 aspects.add(TrafficAspect.SIZE)
         return frozenset(aspects)
-
-
-def traced_routes(state: SiteState) -> Iterator[tuple[Need, Connection, TracedRoute]]:
-    """Yield each route of each connection that the cluster needs in a state."""
-    assessment = Assessment(state)
-    for need in list_needs(state):
-        if need.name in state.setting.ignored:
-            continue
-        for connection in need.connections:
-            for route in assessment.routes(connection):
-                yield need, connection, route
 
 
 def _places(hop: HostHop | PortHop) -> tuple[Hashable, ...]:

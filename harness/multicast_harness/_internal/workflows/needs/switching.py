@@ -8,8 +8,10 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
+from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 from typing import NamedTuple
 
 import networkx as nx
@@ -36,7 +38,12 @@ from multicast_harness._internal.site.link_rules import (
     lacks_lacp_partner,
     segment_of,
 )
-from multicast_harness._internal.site.port_index import carried_vlans, untagged_vlan
+from multicast_harness._internal.site.port_index import (
+    carried_vlans,
+    routed_segment,
+    switched_vlan,
+    untagged_vlan,
+)
 from multicast_harness._internal.site.port_trees import PortTree, longest_forward_delay_s, port_tree
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 
@@ -45,6 +52,14 @@ _AUTO_EDGE_S = 3.0
 _ACTIVE = "active"
 PortKey = tuple[str, str]
 """Identifies a port across changes of its settings: a switch or an MLAG pair, and a name."""
+
+
+class VlanInterface(NamedTuple):
+    """An address of a switch in a VLAN. ``segment`` is None if the interface or the VLAN is down."""
+
+    switch: str
+    address: IPv4Interface | IPv6Interface
+    segment: Segment | None
 
 
 class AccessList(NamedTuple):
@@ -144,12 +159,30 @@ class Switching:
 
     @cached_property
     def address_owners(self) -> dict[Address, list[str]]:
-        """The switches that have each address on one of their own interfaces."""
+        """The switches that have each address on one of their interfaces, or as a virtual gateway."""
         owners: dict[Address, list[str]] = {}
         for name, switch in self._layout.switches.items():
-            for _, address in ipv4_addresses(switch.device):
-                owners.setdefault(address.ip, []).append(name)
+            addresses: list[Address] = [address.ip for _, address in ipv4_addresses(switch.device)]
+            for interface in switch.device.routed.values():
+                further = _parse_addresses((*interface.ipv6_addresses, *interface.virtual_addresses))
+                addresses += [address.ip for address in further]
+            for address in addresses:
+                owners.setdefault(address, []).append(name)
         return owners
+
+    @cached_property
+    def vlan_interfaces(self) -> list[VlanInterface]:
+        """The addresses that the switches have in their VLANs."""
+        found = []
+        for name, switch in self._layout.switches.items():
+            for interface in switch.device.routed.values():
+                vlan = switched_vlan(switch.device, interface)
+                if vlan is None:
+                    continue
+                segment = routed_segment(name, switch.device, interface) if switch.has_vlan(vlan) else None
+                addresses = _parse_addresses((*interface.addresses, *interface.ipv6_addresses))
+                found += [VlanInterface(name, address, segment) for address in addresses]
+        return found
 
     @cached_property
     def ports(self) -> dict[PortKey, ActivePort]:
@@ -167,6 +200,13 @@ class Switching:
         if (start, end) not in self._paths:
             self._paths[start, end] = self._find_path(start, end)
         return self._paths[start, end]
+
+    def domain(self, segments: Iterable[Segment]) -> frozenset[Segment]:
+        """Return some segments together with all segments that links join to them."""
+        members = set(segments)
+        for segment in members.intersection(self._forest):
+            members |= nx.node_connected_component(self._forest, segment)
+        return frozenset(members)
 
     def _find_path(self, start: Segment, end: Segment) -> tuple[ActivePort, ...] | None:
         if start not in self._forest or end not in self._forest or not nx.has_path(self._forest, start, end):
@@ -208,6 +248,14 @@ class Switching:
             pair_name = "+".join(sorted((switch, peer)))
             return pair_name, f"mlag{group.mlag}"
         return switch, group.name
+
+    def enabled_ports(self, ends: Iterable[tuple[str, str]]) -> list[ActivePort]:
+        """Return the ports and LAGs that some physical ports form if a device is connected to them."""
+        members: dict[PortKey, list[tuple[str, str]]] = {}
+        for switch, port in ends:
+            if not self._why_dark(switch, port):
+                members.setdefault(self.key_of(switch, port), []).append((switch, port))
+        return [self._configured_port(group, faces_host=False) for group in members.values()]
 
     def _configured_port(self, ends: Sequence[tuple[str, str]], *, faces_host: bool) -> ActivePort:
         """Combine the enabled members of a port, a LAG or an MLAG."""
@@ -437,6 +485,15 @@ def _likely_bridge(switch: Switch, vlans: frozenset[int]) -> str:
     for port in switch.ports.values():
         memberships[port.bridge] += len(vlans & carried_vlans(port))
     return max(memberships, key=memberships.__getitem__, default="")
+
+
+def _parse_addresses(texts: Iterable[str]) -> Iterator[IPv4Interface | IPv6Interface]:
+    """Yield the addresses that are unique in a site, and skip keywords such as ``dhcp``."""
+    for text in texts:
+        with suppress(ValueError):
+            address = ip_interface(text)
+            if not address.is_link_local:
+                yield address
 
 
 def _cited(location: str) -> str:

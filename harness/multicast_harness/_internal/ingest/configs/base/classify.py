@@ -43,7 +43,9 @@ _REMARK = re.compile(r"(?:access-list \S+ |(?:seq(?:uence)? |rule )?\d+ )?(?:rem
 _ROUTING_POLICY = re.compile(r"policy-options|route-(?:map|policy)|ip(?:v6)? prefix-list")
 _NAT_LIST = re.compile(r"(?:ip nat .*\b(?:access-)?list|nat outbound(?: name)?) (\S+)")
 _VIRTUAL_ADDRESS = re.compile(
-    rf"(?:{GATEWAY_GROUP}|active-gateway|virtual-router) (?:ip|ipv4|address|virtual-address) ([\d.]+)"
+    rf"(?:{GATEWAY_GROUP}|glbp \d+|vrrpv3 \d+|vrid \d+|active-gateway|virtual-router)"
+    r"(?: (?:address-family )?ipv[46])? (?:ip|ipv[46]|(?:ip-)?address|virtual-(?:ip|(?:ip-|inet6-)?address))"
+    r" (\d+\.[\d.]+|[\da-fA-F]+:[\da-fA-F:]+)"
 )
 _PEER_ADDRESS = re.compile(
     r"(?<![\w/])(?:gateway|next-hop|helper-address|relay address|neighbou?r|peer|peer-address|server|host"
@@ -166,7 +168,7 @@ def nat_list(clause: Clause) -> str | None:
 
 
 def virtual_address(clause: Clause) -> str | None:
-    """Return the IPv4 address that a statement gives a virtual gateway. Return None for other statements."""
+    """Return the address that a statement gives a virtual gateway. Return None for other statements."""
     match = _VIRTUAL_ADDRESS.search(str(clause))
     return match[1] if match and not is_negated(clause) else None
 

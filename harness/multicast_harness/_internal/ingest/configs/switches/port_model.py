@@ -4,6 +4,7 @@ has run.
 
 from __future__ import annotations
 
+from multicast_harness._internal.ingest.configs.base.classify import virtual_address
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness._internal.ingest.configs.base.transcribed import PortFeature
 from multicast_harness._internal.ingest.configs.switches.acl_entries import read_access_lists
@@ -58,6 +59,7 @@ def complete_port_model(device: Device, ledger: LineCoverage) -> SettingIndex:
     for setting, _ in index.find(_PARTLY_STORED):
         ledger.set_stored(setting.line, setting.clause, is_stored=False)
     _address_options(index)
+    _virtual_addresses(index)
     read_aggregation(index)
     read_isolation(index)
     read_spanning_tree(index)
@@ -79,6 +81,13 @@ def _address_options(index: SettingIndex) -> None:
     for routed, setting, match in index.of_routed(r"(?:ip|ipv4|family inet) address (.+)"):
         if "masked" in routed.addresses or has_options(match[1].removesuffix(" preferred").split()):
             index.ledger.mark_partly_stored(setting.line)
+
+
+def _virtual_addresses(index: SettingIndex) -> None:
+    """Store the addresses of the virtual gateways. The other settings of their groups are not modelled."""
+    for routed, setting, _ in index.of_routed(r".*[.:].*"):
+        if address := virtual_address(setting.clause):
+            routed.virtual_addresses += (address,)
 
 
 def _vlan_states(index: SettingIndex) -> None:

@@ -16,15 +16,15 @@ from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP, 
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.devices import Port
-from multicast_harness._internal.site.hosts import HostRoute
-from multicast_harness._internal.site.link_rules import Segment
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.workflows.change_check.line_diff import SettingChange, Unverified
 from multicast_harness._internal.workflows.change_check.losses import ConnectivityLoss, MlagMismatch
 from multicast_harness._internal.workflows.change_check.needs_check import NeedsCheck
 from multicast_harness._internal.workflows.needs.assessment import Assessment
-from multicast_harness._internal.workflows.needs.catalogue import NeedKind
+from multicast_harness._internal.workflows.needs.catalogue import Need, NeedKind
 from multicast_harness._internal.workflows.needs.delivery import CLIENT_PORT, Health
+from multicast_harness._internal.workflows.needs.end_state.edge_ports import EdgePorts
+from multicast_harness._internal.workflows.needs.end_state.results import gateway_need, subnet_need
 from multicast_harness._internal.workflows.needs.state import SiteState, parse_address
 from multicast_harness._internal.workflows.needs.switching import outer_tag
 
@@ -51,6 +51,7 @@ class DeliberateMoves:
     def __init__(self, check: NeedsCheck, cluster_lines: Sequence[SettingChange]) -> None:
         self._check, self._old, self._new = check, check.old, check.new
         self._cluster_lines = cluster_lines
+        self._old_edges = EdgePorts(check.old)
 
     def revise(self, findings: Sequence[Finding]) -> Iterator[Finding]:
         """Yield the findings, without those that the evaluation of the needs supersedes."""
@@ -316,7 +317,8 @@ class DeliberateMoves:
             return False
         needed = self._needed_addresses(self._check.before, set(NeedKind))
         for host, address in affected:
-            if address.value.ip not in needed or not self._keeps_gateway(host, address):
+            is_covered = address.value.ip in needed or self._moves_with_peers(host, address)
+            if not is_covered or not self._keeps_gateway(host, address):
                 return False
         return True
 
@@ -380,68 +382,48 @@ class DeliberateMoves:
         return addresses
 
     def _keeps_gateway(self, host: Host, address: OwnAddress) -> bool:
-        """Return whether a host still reaches the gateway in the subnet of an old address, if it had one."""
+        """Return whether each route through the subnet of an old address still leads to the same router."""
         if not _has_gateway(host, address):
             return True
-        new_host = self._new.hosts.get(host.name)
-        if new_host is None:
-            return False
-        in_same_subnet = [
-            entry for entry in new_host.addresses if entry.value.network == address.value.network
-        ]
-        if not in_same_subnet:
-            return self._keeps_router(host, address, new_host)
-        # Linux uses the first address of a subnet as the source of the packets for the gateway.
-        successor = in_same_subnet[0]
-        if not _has_gateway(new_host, successor):
-            return False
-        # The gateway itself is not traced. The paths to the peers stand in for it, so they must all work.
-        has_broken_need = any(result.health is Health.BROKEN for result in self._check.after.needs.values())
-        if has_broken_need:
-            return False
-        # The gateway is assumed to be in the VLAN in which the other hosts had this subnet.
-        new_vlan = _vlan_of(self._new, new_host, successor)
-        return new_vlan is not None and new_vlan in self._peer_vlans(host, address)
-
-    def _keeps_router(self, host: Host, address: OwnAddress, new_host: Host) -> bool:
-        """Return whether a renumbered host routes through the same switch, in the VLAN of its new gateway."""
-        old_routes = [
-            route for route in host.routes if route.gateway and route.gateway in address.value.network
-        ]
-        for old_route in old_routes:
-            assert old_route.gateway is not None
-            routers = self._old.switching.address_owners.get(old_route.gateway, [])
-            new_routes = [route for route in new_host.routes if route.destination == old_route.destination]
-            if not any(self._leads_to(new_host, route, routers) for route in new_routes):
+        for old_route in host.routes:
+            if old_route.gateway is None or old_route.gateway not in address.value.network:
+                continue
+            new_routes = self._new.hosts[host.name].routes
+            gateways = [route.gateway for route in new_routes if route.destination == old_route.destination]
+            if not any(self._replaces(gateway, old_route.gateway) for gateway in gateways if gateway):
                 return False
-        return bool(old_routes)
+        return True
 
-    def _leads_to(self, host: Host, route: HostRoute, routers: Sequence[str]) -> bool:
-        """Return whether the frames for the gateway of a route reach an interface of some switches."""
-        switching = self._new.switching
-        for path in host.exits[route.interface]:
-            for _, port in switching.carriers(host.name, path.uplink)[:1]:
-                vlan = port.vlan(outer_tag(path))
-                for name in routers:
-                    if vlan is None or not _has_gateway_address(self._new.switches.get(name), vlan, route):
-                        continue
-                    if (
-                        switching.path(
-                            Segment(port.switch, port.bridge, vlan), Segment(name, port.bridge, vlan)
-                        )
-                        is not None
-                    ):
-                        return True
+    def _replaces(self, gateway: Address, old_gateway: Address) -> bool:
+        """Return whether a gateway works, and is the old gateway or another address of the same switch."""
+        old_routers = set(self._old.switching.address_owners.get(old_gateway, ()))
+        is_same_switch = not old_routers.isdisjoint(self._new.switching.address_owners.get(gateway, ()))
+        return (gateway == old_gateway or is_same_switch) and self._works(gateway_need(gateway))
+
+    def _works(self, need: Need) -> bool:
+        for change in self._check.comparison.changes:
+            if change.after is not None and change.after.name == need.name:
+                return change.after.health in {Health.HEALTHY, Health.DEGRADED}
         return False
 
-    def _peer_vlans(self, host: Host, address: OwnAddress) -> set[int | None]:
-        """Return the VLANs in which the other hosts had the subnet of an address before the change."""
-        vlans = set()
-        for peer in self._old.hosts.values():
-            for peer_address in peer.addresses:
-                if peer is not host and peer_address.value.network == address.value.network:
-                    vlans.add(_vlan_of(self._old, peer, peer_address))
-        return vlans
+    def _moves_with_peers(self, host: Host, address: OwnAddress) -> bool:
+        """Return whether a node keeps an address, which still reaches its peers and any other device."""
+        new_host = self._new.hosts[host.name]
+        kept = new_host.find(address.value.ip)
+        if kept is None or kept.value != address.value or not self._works(subnet_need(kept)):
+            return False
+        old_segments = self._check.before.tracer.entrance(host, address.interface).segments
+        new_segments = self._check.after.tracer.entrance(new_host, kept.interface).segments
+        new_domain = self._new.switching.domain(new_segments)
+        if old_segments == new_segments and kept.interface == address.interface:
+            return False  # The loss has another cause than a move.
+        if new_host.tracer.mtu(kept.interface) < host.tracer.mtu(address.interface):
+            return False
+        # A port that stays in the old VLAN may lead to a server of this subnet.
+        for edge in self._old_edges.reached_from(old_segments):
+            if new_domain.isdisjoint(edge.segments(self._new)):
+                return False
+        return self._may_have_neighbour(host, address)
 
 
 def _vlan_lines(switch: Switch, port_name: str) -> set[tuple[str, int]]:
@@ -488,17 +470,6 @@ def _has_gateway(host: Host, address: OwnAddress) -> bool:
     if host.configuration is None:
         return False  # The routes of a stand-in are invented.
     return any(route.gateway is not None and route.gateway in address.value.network for route in host.routes)
-
-
-def _has_gateway_address(switch: Switch | None, vlan: int, route: HostRoute) -> bool:
-    """Return whether an enabled interface of a switch in a VLAN has the gateway address of a route."""
-    if switch is None:
-        return False
-    for interface in switch.device.svis(vlan):
-        address, _, _ = interface.address.partition("/")
-        if address == str(route.gateway) and not interface.is_down:
-            return True
-    return False
 
 
 def _vlan_of(state: SiteState, host: Host, address: OwnAddress, card: Card | None = None) -> int | None:

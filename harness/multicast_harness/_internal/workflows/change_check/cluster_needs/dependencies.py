@@ -27,6 +27,7 @@ from multicast_harness._internal.workflows.needs.cablings.open_links import End
 from multicast_harness._internal.workflows.needs.crossings import (
     NewCrossing,
     ProvenPaths,
+    RouteSource,
     TrafficAspect,
     traced_routes,
 )
@@ -54,6 +55,7 @@ class LineDependencies:
 
     ``versions`` begins with the state of OLD. ``sites`` holds the files from which the versions were read.
     ``possible_ports`` holds the ports to which each card with a guessed cable may lead.
+    ``trace`` yields the routes of the traffic to consider.
     """
 
     def __init__(
@@ -61,7 +63,9 @@ class LineDependencies:
         versions: Sequence[SiteState],
         sites: Sequence[Site],
         possible_ports: Mapping[Card, Sequence[End]],
+        trace: RouteSource = traced_routes,
     ) -> None:
+        self._trace = trace
         self._old, self._sites, self._possible_ports = versions[0], sites, possible_ports
         self._lines = IgnoredLines(versions)
 
@@ -87,7 +91,7 @@ class LineDependencies:
         if not self._lines:
             return []
         assumptions: dict[Assumption, None] = {}
-        for hop in _hops(state):
+        for hop in _hops(state, self._trace):
             for _, line in self._lines_at(state, hop):
                 if not line.is_failover:
                     assumptions[self._located(line.assumption)] = None
@@ -95,7 +99,7 @@ class LineDependencies:
 
     @cached_property
     def _proven(self) -> ProvenPaths:
-        return ProvenPaths(self._old)
+        return ProvenPaths(self._old, self._trace)
 
     def _dependencies(self, state: SiteState) -> Iterator[tuple[str, IgnoredLine, str]]:
         """Yield the device, the line and a clause with the cause for each dependency of a state."""
@@ -108,7 +112,7 @@ class LineDependencies:
                 if _can_react(line, crossing, state):
                     yield device, line, crossing.describe()
         if lost := _lost_port(self._old, state):
-            for hop in _hops(state):
+            for hop in _hops(state, self._trace):
                 for device, line in self._lines_at(state, hop):
                     if line.is_failover:
                         yield device, line, f"{lost} loses its link"
@@ -121,7 +125,7 @@ class LineDependencies:
         undeclared = _undeclared_vlans(state)
         if not undeclared:
             return
-        for hop in _hops(state):
+        for hop in _hops(state, self._trace):
             if isinstance(hop, HostHop):
                 continue
             for name in sorted(hop.switches):
@@ -245,10 +249,10 @@ def _undeclared_vlans(state: SiteState) -> set[_SwitchVlan]:
     return undeclared
 
 
-def _hops(state: SiteState) -> list[HostHop | PortHop]:
+def _hops(state: SiteState, trace: RouteSource) -> list[HostHop | PortHop]:
     """Return the distinct hops of all needs."""
     hops: dict[HostHop | PortHop, None] = {}
-    for _, _, route in traced_routes(state):
+    for _, _, route in trace(state):
         hops.update(dict.fromkeys(route.hops))
     return list(hops)
 

@@ -17,6 +17,8 @@ from multicast_harness._internal.workflows.change_check.needs_check import (
     flooding_doubts,
 )
 from multicast_harness._internal.workflows.change_check.pairing import DevicePair
+from multicast_harness._internal.workflows.needs.crossings import traced_routes
+from multicast_harness._internal.workflows.needs.end_state.results import subnet_routes
 from multicast_harness._internal.workflows.needs.start_comparison import start_mismatches
 
 
@@ -38,8 +40,10 @@ def revise_with_needs(
     revised = list(DeliberateMoves(needs, cluster_changes).revise(findings))
     revised += list(needs.uncertain_needs(revised))
     revised += needs.tracking_assumptions()
-    dependencies = LineDependencies((needs.old, needs.new), sites, needs.cablings.possible_ports)
-    revised += dependencies.doubts([needs.new])
+    # An address may be idle in OLD, so the paths within the subnets prove nothing about the other needs.
+    for trace in (traced_routes, subnet_routes):
+        dependencies = LineDependencies((needs.old, needs.new), sites, needs.cablings.possible_ports, trace)
+        revised += dependencies.doubts([needs.new])
     revised += flooding_doubts(needs.old, [needs.new], needs.source)
     if options.checks_order:
         old_site, _ = sites

@@ -44,7 +44,7 @@ _NOT_MULTICAST = frozenset(
     (
         *("name", "description", "lines", "settings", "declared_kind", "parent", "vlan", "vrf"),
         *("mtu", "ip_mtu", "acl_in", "acl_out", "other_addresses", "is_anycast", "is_unnumbered"),
-        *("has_ipv6", "ipv6_addresses", "runs_mld"),
+        *("has_ipv6", "ipv6_addresses", "runs_mld", "virtual_addresses"),
     )
 )
 """The fields of a VLAN interface that are not compared as IGMP settings."""

@@ -8,8 +8,9 @@ from multicast_harness._internal.ingest.draft.site_network.hosts import Bundling
 from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.devices import STANDARD_MTU
-from multicast_harness._internal.workflows.needs.delivery import Connection, Health, Tracer
+from multicast_harness._internal.workflows.needs.delivery import Connection, Health
 from multicast_harness._internal.workflows.needs.state import SiteState
+from multicast_harness._internal.workflows.needs.tracer import Tracer
 from multicast_harness._internal.workflows.procedures.instructions.cluster.checks import (
     LONG_WAIT_S,
     WAIT_S,

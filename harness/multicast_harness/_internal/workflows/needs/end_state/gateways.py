@@ -1,0 +1,159 @@
+"""Decide whether the nodes reach the gateways of their routes.
+
+A gateway that is not in the input stays where it is in OLD: behind a port of the broadcast domain that most
+of its users share. It keeps its cable and its VLAN tag.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from multicast_harness._internal.ingest.draft.site_network.hosts import Host
+from multicast_harness._internal.ingest.draft.site_network.wiring import STAND_IN
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.site.link_rules import Segment
+from multicast_harness._internal.workflows.needs.assessment import Assessment
+from multicast_harness._internal.workflows.needs.delivery import ConnectionOutcome, Health
+from multicast_harness._internal.workflows.needs.end_state.edge_ports import EdgePorts
+from multicast_harness._internal.workflows.needs.end_state.subnets import (
+    configured_hosts,
+    configured_nodes,
+    is_internal,
+)
+
+_DESCRIBE_PORT = 'add "gateway" to the description of the port that leads to the gateway, in OLD and NEW'
+
+
+class Gateways:
+    """Evaluates the gateways of the ``current`` state, which may be OLD itself."""
+
+    def __init__(self, old: Assessment, current: Assessment) -> None:
+        self._old, self._current = old, current
+        self._old_edges, self._edges = EdgePorts(old.state), EdgePorts(current.state)
+
+    def outcomes(self) -> Iterator[tuple[str, Address, ConnectionOutcome]]:
+        """Yield each node with each of its gateways, and with the result."""
+        for host in configured_nodes(self._current.state):
+            interfaces = _gateway_interfaces(host)
+            for gateway in dict.fromkeys(route.gateway for route in host.device.routes):
+                if gateway is None or host.find(gateway):
+                    continue
+                if gateway in interfaces:
+                    yield host.name, gateway, self._evaluate(host, interfaces[gateway], gateway)
+                elif not host.has_unknown_address and not gateway.is_link_local:
+                    reason = f"no active interface of {host.name} is in the subnet of {gateway}"
+                    yield host.name, gateway, ConnectionOutcome(Health.BROKEN, reason)
+
+    def _evaluate(self, host: Host, interface: str, gateway: Address) -> ConnectionOutcome:
+        if is_internal(host, interface):
+            return ConnectionOutcome()  # The gateway is a guest of the node.
+        entry = self._current.tracer.entrance(host, interface)
+        if not entry.segments:
+            return entry.failure
+        owners = _owners(self._current, gateway)
+        if owners:
+            outcome = self._reach_owner(entry.segments, owners)
+        elif old_owners := _owners(self._old, gateway):
+            outcome = ConnectionOutcome(
+                Health.BROKEN, f"{min(old_owners)} no longer has this address in a VLAN"
+            )
+        elif old_domains := self._old_domains(gateway):
+            results = [self._reach_old_place(entry.segments, domain) for domain in old_domains]
+            outcome = min(results, key=lambda result: result.health.rank)
+        else:
+            outcome = self._reach_new_gateway(entry.segments)
+        if outcome.health is Health.HEALTHY:
+            return self._check_subnet(host, interface, gateway)
+        return replace(outcome, reason=f"{entry.description}, but {outcome.reason}", is_guess=entry.is_guess)
+
+    def _check_subnet(self, host: Host, interface: str, gateway: Address) -> ConnectionOutcome:
+        """Check that a gateway can reply. ifupdown accepts a gateway outside the subnets of an interface."""
+        addresses = [own.value for own in host.addresses if own.interface == interface]
+        is_near = any(gateway in own.network or own.network.num_addresses == 1 for own in addresses)
+        old_host = self._old.state.hosts.get(host.name)
+        is_tested = old_host is not None and all(old_host.find(own.ip) for own in addresses)
+        if is_near or is_tested or gateway.is_link_local:
+            return ConnectionOutcome()
+        return ConnectionOutcome(Health.BROKEN, f"{interface} of {host.name} is not in the gateway's subnet")
+
+    def _reach_owner(
+        self, segments: Sequence[Segment], owners: dict[str, list[Segment]]
+    ) -> ConnectionOutcome:
+        """Evaluate a gateway that is in the input. One of the routers that share an address is enough."""
+        domain = self._current.state.switching.domain(segments)
+        problem = f"the gateway's interface on {min(owners)} is down"
+        for name, places in owners.items():
+            if not domain.isdisjoint(places):
+                return ConnectionOutcome()
+            if places:
+                problem = f"does not reach the gateway on {name} in VLAN {places[0].vlan}"
+        return ConnectionOutcome(Health.BROKEN, problem)
+
+    def _old_domains(self, gateway: Address) -> list[frozenset[Segment]]:
+        """Return the broadcast domains from which most nodes use a gateway in OLD."""
+        users: Counter[frozenset[Segment]] = Counter()
+        for host in configured_nodes(self._old.state):
+            interface = _gateway_interfaces(host).get(gateway)
+            if interface and (segments := self._old.tracer.entrance(host, interface).segments):
+                users[self._old.state.switching.domain(segments)] += 1
+        return [domain for domain, count in users.items() if count == max(users.values())]
+
+    def _reach_old_place(
+        self, segments: Sequence[Segment], old_domain: frozenset[Segment]
+    ) -> ConnectionOutcome:
+        """Evaluate a gateway that is behind one of the ports of a broadcast domain of OLD."""
+        state = self._current.state
+        domain = state.switching.domain(segments)
+        edges = self._old_edges.reached_from(old_domain)
+        if not edges and domain.isdisjoint(old_domain):
+            return ConnectionOutcome(
+                Health.UNKNOWN, "the input does not show that the gateway follows it there"
+            )
+        described = self._old_edges.upstream(edges) or self._edges.upstream(edges)
+        candidates = described or edges
+        lost = [edge for edge in candidates if domain.isdisjoint(edge.segments(state))]
+        if not lost:
+            return ConnectionOutcome()
+        problem = f"does not reach the devices behind {lost[0].port.title}"
+        # The gateway may move together with a port that the change adds to the domain.
+        upstream = self._edges.upstream(self._edges.reached_from(segments))
+        has_new_port = any(not edge.segments(self._old.state) for edge in upstream)
+        if has_new_port or len(lost) < len(candidates):
+            remedy = "" if described or has_new_port else _DESCRIBE_PORT
+            return ConnectionOutcome(
+                Health.UNKNOWN, f"{problem}, which may include the gateway", remedy=remedy
+            )
+        return ConnectionOutcome(Health.BROKEN, f"{problem}, where the gateway is today")
+
+    def _reach_new_gateway(self, segments: Sequence[Segment]) -> ConnectionOutcome:
+        """Evaluate a gateway that no node uses in OLD, and that no device in the input has."""
+        state = self._current.state
+        is_on_unknown_switch = any(place.switch == STAND_IN for place in state.switching.domain(segments))
+        if is_on_unknown_switch or self._edges.reached_from(segments):
+            return ConnectionOutcome(Health.UNKNOWN, "the input does not show that the new gateway is there")
+        return ConnectionOutcome(
+            Health.BROKEN, "no known device has the new gateway's address, and no port leads to another"
+        )
+
+
+def _gateway_interfaces(host: Host) -> dict[Address, str]:
+    return {route.gateway: route.interface for route in host.routes if route.gateway is not None}
+
+
+def _owners(assessment: Assessment, gateway: Address) -> dict[str, list[Segment]]:
+    """Return the switches and hosts that have a gateway's address, with the segments of that address."""
+    switching = assessment.state.switching
+    owners: dict[str, list[Segment]] = {}
+    for interface in switching.vlan_interfaces:
+        # The address may be on a separate VRRP interface, so the subnet identifies the VLAN.
+        has_address = interface.switch in switching.address_owners.get(gateway, ())
+        if has_address and gateway in interface.address.network:
+            segments = owners.setdefault(interface.switch, [])
+            if interface.segment is not None:
+                segments.append(interface.segment)
+    for host in configured_hosts(assessment.state):
+        if own := host.find(gateway):
+            owners[host.name] = list(assessment.tracer.entrance(host, own.interface).segments)
+    return owners
