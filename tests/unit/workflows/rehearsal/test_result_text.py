@@ -22,10 +22,14 @@ def test_decisive_assumption_comes_first_and_those_of_alike_nodes_are_merged():
     assert files(show_all=True) == ["sw1", "n1", "n10", "n2"]
 
 
-def test_node_with_a_stale_ring_is_named_instead_of_a_split_brain():
-    stale = describe_split({"n1": NODES, "n2": NODES[1:], "n10": NODES[1:]})
-    split = describe_split({"n1": NODES[:1], "n2": NODES[1:], "n10": NODES[1:]})
+def test_node_with_a_stale_quorum_is_named_instead_of_a_split_brain():
+    def describe(ring_of_n1, quorum):
+        members = {"n1": ring_of_n1, "n2": NODES[1:], "n10": NODES[1:]}
+        return describe_split(members, lambda ring: len(ring) >= quorum)
 
-    assert set(stale.split()) & set(NODES) == {"n1"}
-    assert split not in {"", stale}
-    assert describe_split(dict.fromkeys(NODES, NODES)) == ""
+    cut_off = describe(("n1",), quorum=2)
+
+    assert set(cut_off.split()) & set(NODES) == {"n1"}
+    assert describe(NODES, quorum=2) == cut_off
+    assert describe(("n1",), quorum=1) not in {"", cut_off}
+    assert describe_split(dict.fromkeys(NODES, NODES), bool) == ""

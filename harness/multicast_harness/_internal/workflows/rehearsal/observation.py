@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import combinations
 
@@ -41,6 +41,7 @@ from multicast_harness._internal.workflows.rehearsal.scenario import RehearsalSc
 from multicast_harness._internal.workflows.rehearsal.schedule import Slot, new_ring_s
 
 _Period = tuple[float, float]
+_Ring = tuple[str, ...]
 _MAX_REPORTED_MESSAGES = 2
 _RECOVERY_S = 2.0
 """The time, in addition to the interval between messages, for which a node must work to count as healthy."""
@@ -310,9 +311,8 @@ class Observer:
     def _describe_split(self, slot: Slot, nodes: Collection[str]) -> str:
         """Describe how the memberships of some nodes differ at a step's check, or return an empty string."""
         cluster_log = self._history.clusters
-        return describe_split(
-            {node: cluster_log.members(self._cluster.number, node, slot.check_s) for node in nodes}
-        )
+        members = {node: cluster_log.members(self._cluster.number, node, slot.check_s) for node in nodes}
+        return describe_split(members, self._cluster.is_quorate)
 
     def _still_stalled(self, slot: Slot, stalls: Mapping[str, Sequence[_Period]]) -> list[str]:
         """Return the nodes whose messages are overdue when a step is checked."""
@@ -486,16 +486,18 @@ class Observer:
         return tuple(name for name in dict.fromkeys(names) if name != QUORUM)
 
 
-def describe_split(members: Mapping[str, Collection[str]]) -> str:
-    """Describe the disagreement between the members that quorate nodes report, or return an empty string."""
-    rings = {frozenset(ring) for ring in members.values()}
+def describe_split(members: Mapping[str, _Ring], has_enough_votes: Callable[[_Ring], bool]) -> str:
+    """Describe the disagreement between the rings of nodes that report quorum, or return an empty string.
+
+    A node keeps reporting its last quorum until a new ring has synchronised, so the votes are counted here.
+    """
+    rings = set(members.values())
     if len(rings) <= 1:
         return ""
-    if any(first.isdisjoint(second) for first, second in combinations(rings, 2)):
+    majorities = [set(ring) for ring in rings if has_enough_votes(ring)]
+    if any(first.isdisjoint(second) for first, second in combinations(majorities, 2)):
         return "the cluster splits into parts that all have quorum"
-    # A node that cannot form a new ring still reports its last ring and quorum, which its peers have left.
-    common = frozenset.intersection(*rings)
-    excluded = [node for node in members if node not in common]
+    excluded = [node for node in members if not all(node in ring for ring in majorities)]
     if excluded:
         return f"{join_names(excluded)} {_verb(excluded)} cut off"
     return "the nodes disagree about the membership"
