@@ -73,7 +73,7 @@ def attempt(tmp_path, monkeypatch):
             def run(self, plan, options, emit):
                 for program in ("app", "job"):
                     emit(ProgramStarted(at_s=0.0, program=program, host="n1", command="sh"))
-                for record in (READY, exited("job", 0)) if "-alone" in options.folder.name else first:
+                for record in (READY, exited("job", 0)) if "-retry" in options.folder.name else first:
                     if isinstance(record, LabError):
                         raise record
                     emit(record)
@@ -151,7 +151,7 @@ def test_the_api_can_disable_retries(make_plan, tmp_path, retry, status):
 def test_a_timeout_after_a_suspension_is_retried(make_plan, tmp_path, monkeypatch, suspended):
     class Hanging(FakeBackend):
         def run(self, plan, options, emit):
-            if "-alone" in options.folder.name:
+            if "-retry" in options.folder.name:
                 return super().run(plan, options, emit)
             (tmp_path / "started").touch()
             if suspended == "lab":
@@ -186,6 +186,6 @@ def test_a_timeout_after_a_suspension_is_retried(make_plan, tmp_path, monkeypatc
 
     assert (outcome.status, outcome.retries) == (Status.PASSED, 1)
     assert "because this host was suspended or stalled for " in outcome.remarks[0]
-    first = Path(str(outcome.folder).removesuffix("-alone"))
+    first = Path(str(outcome.folder).removesuffix("-retry"))
     assert read(first)[-1].status == "broken"
     assert str(stored_runs.load(first).outcome.error).startswith("the lab timed out after ")

@@ -71,6 +71,8 @@ class Options:
     real_switch: RealSwitch | None = None
     inspector: HostInspector | None = None
     """If it is set, a lab records the state of some hosts in ``folder`` at the end of the scenario."""
+    stall_log: int | None = None
+    """The descriptor of the log of a ``ProcessorWatch``, for a lab that runs in real time."""
 
 
 class UnsupportedSetting(str):
