@@ -165,7 +165,9 @@ NOT_DRAFTED = {
         "name": "key",
         "description": "label",
         "settings": "tested by key",
-        **dict.fromkeys(("declared_kind", "is_anycast", "is_unnumbered"), "only check-change uses it"),
+        **dict.fromkeys(
+            ("declared_kind", "is_anycast", "is_unnumbered", "virtual_addresses"), "only check-change uses it"
+        ),
         **dict.fromkeys(
             ("vrf", "mtu", "ip_mtu", "parent", "ipv6_addresses"), "applies only to routed packets"
         ),

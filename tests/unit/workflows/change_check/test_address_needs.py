@@ -55,6 +55,10 @@ def worse(report):
     return {need["name"]: need["after"] for need in report.as_data()["needs"] if need["is_worse"]}
 
 
+def assumed(report):
+    return {assumption.code for assumption in report.result.assumptions}
+
+
 def add_network(site, *, is_allowed):
     for node in NODES:
         site.addresses[node, UNUSED] = Address(value=node_address(node, UNUSED), tag=UNUSED)
@@ -90,6 +94,7 @@ def test_description_identifies_the_port_of_an_unknown_gateway(kind, device, sta
 
     assert report.status == status
     assert not any(step.accept for step in report.next_steps)
+    assert (AssumptionCode.NETWORK_PLACEMENT in assumed(report)) == (status == "passed")
 
 
 def test_new_gateway_outside_the_input_is_a_doubt():
@@ -137,6 +142,24 @@ def test_new_address_depends_on_ignored_lines_of_its_vlan():
     assert [item.line for item in check_change("old", "new").unverified] == [3]
 
 
+@pytest.mark.parametrize(("protocol", "expected"), [("ip", {NEW_SUBNET: "broken"}), ("udp", {})])
+def test_access_list_breaks_a_subnet_only_if_it_denies_every_service(protocol, expected):
+    old, new = versions()
+    add_network(new, is_allowed=True)
+    rules = (
+        f"ip access-list extended EDGE\n deny {protocol} 10.51.45.0 0.0.0.255 any\n permit ip any any\nend"
+    )
+    for side, site in (("old", old), ("new", new)):
+        files = Files(site.write(Path(side)))
+        files.substitute("cat1.cfg", "pve1 eno1", r"\g<0>\n ip access-group EDGE in")
+        files.substitute("cat1.cfg", "^end", rules)
+
+    report = check_change("old", "new")
+
+    assert worse(report) == expected
+    assert AssumptionCode.CLUSTER_TRAFFIC_ONLY in assumed(report)
+
+
 def test_virtual_address_of_a_switch_is_a_duplicate():
     interface = "interface Vlan100\n ip address 10.51.100.2 255.255.255.0\n vrrp 1 ip 10.51.100.1\nend"
     stanza = "auto vmbr0.100\niface vmbr0.100 inet static\n\taddress 10.51.100.1/24\n"
@@ -166,7 +189,7 @@ def test_existing_fault_is_only_listed_and_hides_no_new_fault(breaks_another_nod
     if breaks_another_node:
         new.ports["pve2", "eno1"].allowed.remove(STORAGE)
 
-    report = check(old, new, accept_loss=["cat1:", "pve1:"])
+    report = check(old, new, accept_loss=["cat1:", "pve1:"], require_healthy=True)
 
     assert [need.latest.name for need in report.needs if need.is_faulty] == [STORAGE_SUBNET]
     assert report.status == ("failed" if breaks_another_node else "passed")

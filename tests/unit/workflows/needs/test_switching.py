@@ -20,9 +20,14 @@ JUNOS = (
 )
 
 
-@pytest.mark.parametrize(("short_timers", "delay_s"), [("cat1.cfg", 30), ("cat*.cfg", 8)])
-def test_port_blocks_for_the_longest_forward_delay_of_a_possible_root(tmp_path, short_timers, delay_s):
-    files = Files(healthy_site(switches=2).write(tmp_path / "site"))
+@pytest.mark.parametrize(
+    ("gateway", "short_timers", "delay_s"),
+    [("interface", "cat1.cfg", 30), ("interface", "cat*.cfg", 8), ("undescribed", "cat*.cfg", 30)],
+)
+def test_port_blocks_for_the_longest_forward_delay_of_a_possible_root(
+    tmp_path, gateway, short_timers, delay_s
+):
+    files = Files(healthy_site(gateway, switches=2).write(tmp_path / "site"))
     files.substitute("cat1.cfg", "^ spanning-tree portfast\n", "")
     files.substitute(short_timers, "^vtp", "spanning-tree vlan 50 forward-time 4\nvtp")
     site = load_site([files.folder])

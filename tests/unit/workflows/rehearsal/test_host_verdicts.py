@@ -78,7 +78,8 @@ def test_new_gateway_outside_the_subnet_is_not_assumed_to_exist():
     report = check(with_provider_network(site(*rings)), with_provider_network(site(*rings), "10.1.255.245"))
 
     assert report.exit_code is not ExitCode.PASSED
-    assert [change.latest.name for change in report.result.needs.changes if change.is_worse] == ["link1"]
+    worse = [change.latest.name for change in report.result.needs.changes if change.is_worse]
+    assert worse == ["link1", "gateway:10.1.255.245"]
 
 
 @pytest.mark.parametrize(

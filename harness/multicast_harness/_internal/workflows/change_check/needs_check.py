@@ -95,6 +95,11 @@ class NeedChange:
         return self.after is not None and self.after.is_worse_than(self.before)
 
     @property
+    def is_only_listed(self) -> bool:
+        """Whether the state of the need cannot affect the verdict, even if the cluster must be healthy."""
+        return self.latest.tolerates_old_faults and not self.is_worse
+
+    @property
     def is_certain(self) -> bool:
         """Whether the state after the change depends neither on a guess nor on unknown input."""
         return self.latest.health is not Health.UNKNOWN and not self.latest.is_guess
@@ -196,7 +201,7 @@ class NeedsCheck:
         return change
 
     def _is_failure(self, change: NeedChange) -> bool:
-        return change.is_faulty and (change.is_worse or self._requires_healthy)
+        return change.is_faulty and not change.is_only_listed and (change.is_worse or self._requires_healthy)
 
     @cached_property
     def _cabling_doubt(self) -> CablingDoubt | None:
@@ -250,6 +255,13 @@ class NeedsCheck:
                 yield Unverified(file="", reason=reason, remedy=change.latest.remedy, needs_input=True)
             else:
                 yield Unverified(file=self.source, reason=reason, code=change.latest.doubt)
+
+    def listed_faults(self) -> Iterator[Assumption]:
+        """Yield an assumption for each fault that remains, although the cluster must be healthy."""
+        for change in self.comparison.changes:
+            if self._requires_healthy and change.is_faulty and change.is_only_listed:
+                reason = f"{change}; this is assumed to be harmless, because OLD has the same fault"
+                yield AssumptionCode.CHANGE_OUT_OF_SCOPE.assumption(file=self.source, reason=reason)
 
     def tracking_assumptions(self) -> Iterator[Assumption]:
         """Yield an assumption for each UDP port that starts to depend on connection tracking."""

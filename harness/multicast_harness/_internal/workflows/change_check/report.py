@@ -109,7 +109,7 @@ class ChangeReport:
         """The needs that fail the check, with the outages first."""
         outages, degraded = [], []
         for need in self.needs:
-            if not (need.is_faulty and need.is_certain):
+            if need.is_only_listed or not (need.is_faulty and need.is_certain):
                 continue
             # A fault that exists before the change fails only with --require-healthy.
             if not (need.is_worse or self.requires_healthy):
@@ -249,7 +249,7 @@ class ChangeReport:
         if not self.requires_healthy:
             return
         for need in self.needs:
-            if need.after is None or need.is_certain:
+            if need.after is None or need.is_certain or need.is_only_listed:
                 continue
             reason = f"the input does not decide whether {need.after.title} is healthy"
             is_unknown = need.after.health is Health.UNKNOWN
@@ -427,7 +427,8 @@ def _remaining_fault(need: NeedChange) -> str:
     if need.is_worse:
         return f"PASSED: no node loses quorum, but {result.title} is {result.health}, as accepted"
     fault = f"{result.title} is still {result.health} ({result.reason})"
-    return f"PASSED: nothing gets worse, but {fault}; --require-healthy makes this a failure"
+    hint = "" if need.is_only_listed else "; --require-healthy makes this a failure"
+    return f"PASSED: nothing gets worse, but {fault}{hint}"
 
 
 def location(item: Unverified | Culprit) -> str:

@@ -57,6 +57,8 @@ class NeedResult:
     pairs: Mapping[Pair, Health] = field(default_factory=dict)
     place: tuple[str, int] | None = None
     """The file and line of the firewall rule that the reason cites."""
+    tolerates_old_faults: bool = False
+    """Whether a fault that OLD already has is only listed, even if the cluster must be healthy."""
     doubt: AssumptionCode | None = None
     """The code with which the user can accept that the state of the need is unknown."""
     remedy: str = ""

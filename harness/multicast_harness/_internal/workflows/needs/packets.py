@@ -7,8 +7,29 @@ from dataclasses import replace
 
 from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP, Packet, State
+from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.access_lists import denies
 from multicast_harness._internal.site.devices import AclEntry
+from multicast_harness._internal.workflows.needs.delivery import Connection
+
+_HOPS, _SMALL_PACKET = 64, 100
+
+
+def first_packet(connection: Connection, source: Address) -> Packet:
+    """Return the packet that opens a connection."""
+    packet = Packet(
+        protocol=connection.protocol,
+        source=source,
+        destination=connection.group or connection.destination,
+        source_port=connection.source_port,
+        destination_port=connection.port,
+        hops=_HOPS,
+        size=_SMALL_PACKET,
+    )
+    if connection.protocol in {TCP, UDP}:
+        return packet
+    # VRRP has no ports, and its packets must have a TTL of 255.
+    return replace(packet, source_port=None, destination_port=None, hops=255)
 
 
 def reply_to(request: Packet) -> Packet:
@@ -36,6 +57,13 @@ def describe_packet(packet: Packet) -> str:
 def denies_packet(entries: Sequence[AclEntry], packet: Packet) -> bool:
     """Return whether an IPv4 access list drops a packet."""
     return packet.version == 4 and denies(entries, _packet_set(packet))
+
+
+def denies_addresses(entries: Sequence[AclEntry], packet: Packet) -> bool:
+    """Return whether an IPv4 access list drops all packets with the source and destination of a packet."""
+    fields = _packet_set(packet)
+    addresses = {name: fields[name] for name in (Field.SOURCE, Field.DESTINATION)}
+    return packet.version == 4 and denies(entries, addresses)
 
 
 def _packet_set(packet: Packet) -> dict[Field, tuple[int, int]]:

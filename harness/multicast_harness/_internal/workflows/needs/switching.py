@@ -18,6 +18,7 @@ import networkx as nx
 
 from multicast_harness._internal.ingest.draft.hosts.uplinks import ipv4_addresses
 from multicast_harness._internal.ingest.draft.site_network.hosts import Bundling, Exit, Host, Uplink
+from multicast_harness._internal.ingest.draft.site_network.queriers import trunks_to_unknown_devices
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.ingest.draft.site_network.wiring import (
     HOST_LACP,
@@ -39,12 +40,18 @@ from multicast_harness._internal.site.link_rules import (
     segment_of,
 )
 from multicast_harness._internal.site.port_index import (
+    PortIndex,
     carried_vlans,
     routed_segment,
     switched_vlan,
     untagged_vlan,
 )
-from multicast_harness._internal.site.port_trees import PortTree, longest_forward_delay_s, port_tree
+from multicast_harness._internal.site.port_trees import (
+    FORWARD_DELAY_S,
+    PortTree,
+    longest_forward_delay_s,
+    port_tree,
+)
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 
 _AUTO_EDGE_S = 3.0
@@ -304,7 +311,20 @@ class Switching:
         if tree.auto_edge:
             return _AUTO_EDGE_S
         root_delay_s = longest_forward_delay_s(self._link_trees(switch.name, vlans))
+        if tree.forward_delay_s < FORWARD_DELAY_S and self._has_unknown_switch:
+            root_delay_s = max(root_delay_s, FORWARD_DELAY_S)  # It may be the root, with the default timers.
         return 2 * max(tree.forward_delay_s, root_delay_s)  # one delay each for listening and for learning
+
+    @cached_property
+    def _has_unknown_switch(self) -> bool:
+        """Whether a trunk may lead to a switch that is not in the input."""
+        layout = self._layout
+        ends = [(cable.switch, cable.port) for cable in layout.cables.values()]
+        for link in layout.links:
+            ends += link.ends
+        known = [(switch, port) for switch, port in ends if port and switch in layout.switches]
+        index = PortIndex({name: switch.device for name, switch in layout.switches.items()})
+        return any(trunks_to_unknown_devices(index, known))
 
     def _link_trees(self, switch: str, vlans: frozenset[int]) -> Iterator[PortTree]:
         """Yield the spanning tree settings at both ends of the links that may lead to a switch's root."""

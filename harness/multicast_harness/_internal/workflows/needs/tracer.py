@@ -27,14 +27,19 @@ from multicast_harness._internal.workflows.needs.delivery import (
     TracedRoute,
 )
 from multicast_harness._internal.workflows.needs.hops import HostHop, PortHop
-from multicast_harness._internal.workflows.needs.packets import denies_packet, describe_packet, reply_to
+from multicast_harness._internal.workflows.needs.packets import (
+    denies_addresses,
+    denies_packet,
+    describe_packet,
+    first_packet,
+    reply_to,
+)
 from multicast_harness._internal.workflows.needs.switching import (
+    AccessList,
     ActivePort,
     Switching,
     outer_tag,
 )
-
-_HOPS, _SMALL_PACKET = 64, 100
 
 
 class _Undeliverable(Exception):  # noqa: N818  a result rather than an error
@@ -108,12 +113,12 @@ class Tracer:
         return self._trace(connection, self._evaluate)
 
     def reach(self, connection: Connection) -> ConnectionOutcome:
-        """Like ``evaluate``, but ignore firewalls and access lists."""
-        return self._trace(connection, _unfiltered_outcome)
+        """Like ``evaluate``, but for any service. Only an access list that denies them all counts."""
+        return self._trace(connection, _any_service_outcome)
 
     def evaluate_loopback(self, connection: Connection) -> ConnectionOutcome:
         """Return whether the firewall of a host passes a packet to one of the host's own addresses."""
-        packet = _first_packet(connection, connection.destination)
+        packet = first_packet(connection, connection.destination)
         try:
             for direction in (Direction.OUT, Direction.IN):
                 self._check_firewall(connection.sender, direction, "lo", [packet])
@@ -157,7 +162,7 @@ class Tracer:
             outcome = evaluate(connection, forward_path, return_path)
         except _Undeliverable as failure:
             outcome = failure.outcome
-        request = _first_packet(connection, forward_path.source)
+        request = first_packet(connection, forward_path.source)
         routes = [_as_route(connection, forward_path, request)]
         if connection.group is None:
             routes.append(_as_route(connection, return_path, reply_to(request)))
@@ -166,7 +171,7 @@ class Tracer:
     def _evaluate(self, connection: Connection, forward_path: _Path, return_path: _Path) -> ConnectionOutcome:
         """Evaluate a connection on its paths. Raise _Undeliverable if even a small packet does not arrive."""
         sender, receiver = connection.sender, connection.receiver
-        request = _first_packet(connection, forward_path.source)
+        request = first_packet(connection, forward_path.source)
         _check_access_lists(forward_path, request)
         if connection.group is not None:  # Multicast gets no reply.
             self._check_firewalls(sender, receiver, forward_path, [request])
@@ -488,23 +493,6 @@ def _as_route(connection: Connection, path: _Path, packet: Packet) -> TracedRout
     return TracedRoute(packet=packet, hops=path.hops, size=size)
 
 
-def _first_packet(connection: Connection, source: Address) -> Packet:
-    """Return the packet that opens a connection."""
-    packet = Packet(
-        protocol=connection.protocol,
-        source=source,
-        destination=connection.group or connection.destination,
-        source_port=connection.source_port,
-        destination_port=connection.port,
-        hops=_HOPS,
-        size=_SMALL_PACKET,
-    )
-    if connection.protocol in {TCP, UDP}:
-        return packet
-    # VRRP has no ports, and its packets must have a TTL of 255.
-    return replace(packet, source_port=None, destination_port=None, hops=255)
-
-
 def _rejection(host: str, uplink_path: Exit, port: ActivePort) -> str:
     """Explain why a switch port drops the frames of a host's uplink."""
     if port.fault:
@@ -526,13 +514,19 @@ def _describe_place(host: str, interface: str, port: ActivePort, segment: Segmen
 
 def _check_access_lists(path: _Path, packet: Packet) -> None:
     """Require that no access list drops a packet on its path."""
+    for port, acl in _access_lists(path):
+        if denies_packet(acl.entries, packet):
+            reason = f"the access list {acl.name} of {port.title} denies {describe_packet(packet)}"
+            if packet.destination.is_multicast:
+                reason += f" to {packet.destination}"
+            raise _Undeliverable(reason, is_guess=port.is_guess)
+
+
+def _access_lists(path: _Path) -> Iterator[tuple[ActivePort, AccessList]]:
     for ingress, egress in _hops(path.ports):
         for port, acl in ((ingress, ingress.acl_in), (egress, egress.acl_out)):
-            if acl is not None and denies_packet(acl.entries, packet):
-                reason = f"the access list {acl.name} of {port.title} denies {describe_packet(packet)}"
-                if packet.destination.is_multicast:
-                    reason += f" to {packet.destination}"
-                raise _Undeliverable(reason, is_guess=port.is_guess)
+            if acl is not None:
+                yield port, acl
 
 
 def _check_protection(path: _Path) -> None:
@@ -545,6 +539,17 @@ def _check_protection(path: _Path) -> None:
 def _hops(ports: Sequence[ActivePort]) -> Iterator[tuple[ActivePort, ActivePort]]:
     """Yield the ingress and the egress port of each switch."""
     return zip(ports[::2], ports[1::2], strict=False)
+
+
+def _any_service_outcome(
+    connection: Connection, forward_path: _Path, return_path: _Path
+) -> ConnectionOutcome:
+    packet = first_packet(connection, forward_path.source)
+    for port, acl in _access_lists(forward_path):
+        if denies_addresses(acl.entries, packet):
+            reason = f"the access list {acl.name} of {port.title} denies all packets to {packet.destination}"
+            raise _Undeliverable(reason, is_guess=port.is_guess)
+    return _unfiltered_outcome(connection, forward_path, return_path)
 
 
 def _unfiltered_outcome(connection: Connection, forward_path: _Path, return_path: _Path) -> ConnectionOutcome:

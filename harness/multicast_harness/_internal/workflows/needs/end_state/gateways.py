@@ -32,6 +32,8 @@ class Gateways:
     def __init__(self, old: Assessment, current: Assessment) -> None:
         self._old, self._current = old, current
         self._old_edges, self._edges = EdgePorts(old.state), EdgePorts(current.state)
+        self.dismissed_ports: set[str] = set()
+        """The lost ports that ``outcomes`` has ruled out as the place of a gateway, by the descriptions."""
 
     def outcomes(self) -> Iterator[tuple[str, Address, ConnectionOutcome]]:
         """Yield each node with each of its gateways, and with the result."""
@@ -113,8 +115,10 @@ class Gateways:
             )
         described = self._old_edges.upstream(edges) or self._edges.upstream(edges)
         candidates = described or edges
-        lost = [edge for edge in candidates if domain.isdisjoint(edge.segments(state))]
+        unreachable = [edge for edge in edges if domain.isdisjoint(edge.segments(state))]
+        lost = [edge for edge in candidates if edge in unreachable]
         if not lost:
+            self.dismissed_ports.update(edge.port.title for edge in unreachable)
             return ConnectionOutcome()
         problem = f"does not reach the devices behind {lost[0].port.title}"
         # The gateway may move together with a port that the change adds to the domain.

@@ -63,6 +63,7 @@ class _Requirements:
             is_redundant=stays_redundant or broken <= self.redundant,
             pairs=faults,
             place=worst.place,
+            tolerates_old_faults=True,
             doubt=self.doubt,
             remedy=worst.remedy,
         )

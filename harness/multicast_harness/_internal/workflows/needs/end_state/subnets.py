@@ -1,6 +1,6 @@
 """Decide whether each address of a node is unique, and reaches the known devices in its subnet.
 
-Firewalls and access lists are not evaluated, because the services that use an address are unknown.
+The services that use an address are unknown, so firewalls are not evaluated.
 """
 
 from __future__ import annotations
@@ -79,12 +79,14 @@ class Subnets:
         is_link = (
             address.value.ip in link_addresses(self._state.resolved_running(host.name), host.name).values()
         )
-        yield AddressResult("port", self._tracer.entrance(host, address.interface).failure, is_link)
+        # An address that moves to another interface must work there, even if it did not work in OLD.
+        entry = self._tracer.entrance(host, address.interface)
+        yield AddressResult(f"port of {address.interface}", entry.failure, is_link)
         for connection, outcome in self._peer_outcomes(host, address).items():
             is_between_nodes = is_link and connection.receiver in self._state.running
             subject = str(connection.destination)
             yield AddressResult(subject, outcome, is_between_nodes)
-            if not outcome.routes:  # This is worse than a path on which only large packets are lost.
+            if not outcome.mtu:  # This is worse than a path on which only large packets are lost.
                 yield AddressResult(f"small packets to {subject}", outcome, is_between_nodes)
         yield AddressResult("switches", self._reach_switches(host, address), is_link)
 
