@@ -30,6 +30,7 @@ def diagnose_case(  # noqa: PLR0913  one parameter for each option
     fencing: str | None = None,
     ignore_needs: Iterable[str] | str = (),
     image: str = "",
+    multicast: str | None = None,
     on_progress: Callable[[str], None] = lambda _: None,
     on_preliminary: Callable[[Case], None] = lambda _: None,
 ) -> Case:
@@ -41,6 +42,7 @@ def diagnose_case(  # noqa: PLR0913  one parameter for each option
     the model. If ``lab`` is true and the model verifies no fix, the site is restored in a replica.
     ``lab_within_s`` limits the experiments on it, by default to 300 s in virtual time and 1,200 s otherwise.
     ``image`` is the source of an image from which the labs run corosync, in the syntax of ``--image``.
+    The site option ``multicast`` applies only to the procedure of the fix and to its later checks.
 
     ``on_progress`` receives a description of the current activity. ``on_preliminary`` receives the result of
     the rules and the model before the first lab starts. Raises HarnessError if an option is invalid, or a
@@ -51,7 +53,7 @@ def diagnose_case(  # noqa: PLR0913  one parameter for each option
             raise ArgumentError(name, "the time limit must be a number of seconds, zero or greater")
     all_flows = as_strings(flows)
     needs = [flow for flow in all_flows if flow.strip().lower().startswith(_NEED_PREFIXES)]
-    multicast = tuple(parse_flow(flow) for flow in all_flows if flow not in needs)
+    groups = tuple(parse_flow(flow) for flow in all_flows if flow not in needs)
     options = parse_site_options(
         platform=platform,
         vlan=vlan,
@@ -60,11 +62,12 @@ def diagnose_case(  # noqa: PLR0913  one parameter for each option
         flows=needs,
         ignore_needs=ignore_needs,
         image=image,
+        multicast=multicast,
     )
     site = load_site(as_strings(files), options, skip_damaged=True)
     if options.profile:
         site.measured = assign_profiles(options.profile, site.switches)
-    site = replace(site, flows=multicast)
+    site = replace(site, flows=groups)
     if image and lab:
         from multicast_harness._internal.workflows.replica.lab_corosync import LabCorosync  # noqa: PLC0415  Most cases need no replica.
 

@@ -45,6 +45,7 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     ignore_needs: Sequence[str] = (),
     image: str = "",
     allow_programs: bool = False,
+    multicast: str | None = None,
     accept: Sequence[str] = (),
     accept_loss: Sequence[str] = (),
     accept_degraded: bool = False,
@@ -87,6 +88,7 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
         flows=flows,
         ignore_needs=ignore_needs,
         image=image,
+        multicast=multicast,
     )
     site_options, notes = complete_options(given, before, planned)
     if lab and site_options.image != given.image and not allow_programs:

@@ -319,7 +319,7 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
     runner = session.config.stash.get(RUNNER_KEY, None)
     if runner is not None:
         runner.close()
-        tell(session.config, runner.problem)
+        tell(session.config, runner.problem, runner.describe_slowdown())
     if hasattr(session.config, "workeroutput"):
         session.config.workeroutput[_WORKER_MESSAGES] = list(session.config.stash.get(TOLD_KEY, ()))
 

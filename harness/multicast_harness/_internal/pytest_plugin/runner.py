@@ -19,7 +19,6 @@ from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.session import RunRequest
 from multicast_harness._internal.pytest_plugin.progress import show_progress
 from multicast_harness._internal.pytest_plugin.shard_key import PART_KEY
-from multicast_harness._internal.pytest_plugin.shared import tell
 
 if TYPE_CHECKING:
     from multicast_harness._internal.workflows.sharding.durations import DurationRecorder
@@ -79,12 +78,15 @@ class Runner:
             self._measured.add(key, outcome)
         return outcome
 
+    def describe_slowdown(self) -> str:
+        """Return a note if a busy host has delayed the labs noticeably, and otherwise an empty string."""
+        return self._runs.describe_slowdown()
+
     def close(self) -> None:
         """Cancel the remaining scenario runs, wait for their teardown, and save the measured run
         durations.
         """
         self._runs.close()
-        tell(self._config, self._runs.describe_slowdown())
         if self._measured is not None:
             self.problem = self._measured.close()
 

@@ -11,7 +11,7 @@ from multicast_harness._internal.api.site_options import FENCING_POLICIES, platf
 from multicast_harness._internal.cli.shared.value_types import PlatformChoice
 from multicast_harness._internal.image_sources import SYNTAX as IMAGE_SYNTAX
 from multicast_harness._internal.site.flows import SYNTAX
-from multicast_harness._internal.site_options import FLAGS
+from multicast_harness._internal.site_options import FLAGS, MULTICAST_STATES
 
 _F = TypeVar("_F", bound=Callable[..., object])
 _NEED_SYNTAX = "tcp|udp:ADDRESS:PORT[,from=NODE][,size=BYTES]"
@@ -49,6 +49,11 @@ _SETTINGS: dict[str, dict[str, Any]] = {
     "image": {
         "metavar": "SOURCE",
         "help": f"Run corosync from this image in labs, with your permissions: {IMAGE_SYNTAX}.",
+    },
+    "multicast": {
+        "type": click.Choice(MULTICAST_STATES),
+        "help": "State whether the cluster's multicast works today, for the check of a change or a fix. "
+        "By default, the switches' profiles decide.",
     },
 }
 

@@ -22,6 +22,7 @@ _REMEDIES = {
     AssumptionCode.START_MISMATCH: "add the current switch configurations and archives to OLD",
     AssumptionCode.CLUSTER_MISMATCH: "give all nodes the same cluster configuration and key",
     AssumptionCode.NODE_PLACEMENT: "describe the nodes' ports, or add a neighbour table or a cabling file",
+    AssumptionCode.NAME_RESOLUTION: "add the ring names to /etc/hosts on every node",
     AssumptionCode.PROFILE_VALUE: "measure the switch with mcast calibrate, and add --profile",
     AssumptionCode.MANUAL_COMMANDS: "add and remove in separate steps, or stop corosync during the step",
     AssumptionCode.UNKNOWN_EFFECT: "try the change on a spare port or switch first",
@@ -135,12 +136,12 @@ def list_next_steps(doubts: Iterable[Doubt]) -> list[NextStep]:
     """Return the steps that together resolve all doubts, with one step for each remedy."""
     selectors_by_remedy: dict[str, list[str]] = {}
     for doubt in doubts:
-        selectors = selectors_by_remedy.setdefault(_remedy(doubt), [])
-        if selector(doubt):
-            selectors.append(selector(doubt))
+        selectors_by_remedy.setdefault(_remedy(doubt), []).append(selector(doubt))
     steps = []
     for remedy, selectors in selectors_by_remedy.items():
-        steps.append(NextStep(remedy=remedy, accept=tuple(dict.fromkeys(selectors))))
+        # If one of the doubts needs the remedy, accepting the others would not lead to a verdict.
+        accept = tuple(dict.fromkeys(selectors)) if all(selectors) else ()
+        steps.append(NextStep(remedy=remedy, accept=accept))
     return steps
 
 

@@ -19,10 +19,14 @@ from multicast_harness._internal.workflows.needs.cablings.doubts import (
     find_cabling_doubt,
 )
 from multicast_harness._internal.workflows.needs.cablings.search import Alternative, Cablings
-from multicast_harness._internal.workflows.needs.cablings.snooping import question_about_flooding
+from multicast_harness._internal.workflows.needs.cablings.snooping import (
+    advice_for_working_site,
+    question_about_flooding,
+)
 from multicast_harness._internal.workflows.needs.catalogue import list_needs
 from multicast_harness._internal.workflows.needs.cluster_versions import NoClusterError
 from multicast_harness._internal.workflows.needs.delivery import Health
+from multicast_harness._internal.workflows.needs.end_state.results import end_state_needs
 from multicast_harness._internal.workflows.needs.flows import NamedFlow
 from multicast_harness._internal.workflows.needs.lost_multicast import with_lost_multicast
 from multicast_harness._internal.workflows.needs.reloading import (
@@ -94,6 +98,11 @@ class NeedChange:
         return self.after is not None and self.after.is_worse_than(self.before)
 
     @property
+    def is_only_listed(self) -> bool:
+        """Whether the state of the need cannot affect the verdict, even if the cluster must be healthy."""
+        return self.latest.tolerates_old_faults and not self.is_worse
+
+    @property
     def is_certain(self) -> bool:
         """Whether the state after the change depends neither on a guess nor on unknown input."""
         return self.latest.health is not Health.UNKNOWN and not self.latest.is_guess
@@ -132,6 +141,11 @@ class NeedsComparison:
     changes: tuple[NeedChange, ...]
     fenced: tuple[str, ...]
     assumptions: tuple[Assumption, ...]
+    nodes: tuple[str, ...] = ()
+    cause: str = ""
+    """The reason why the cluster is not whole after the change."""
+    advice: str = ""
+    """The step for a user whose cluster works, although the model loses its multicast in both versions."""
 
     @property
     def keeps_quorum(self) -> bool:
@@ -156,21 +170,37 @@ class NeedsCheck:
         self.before, self.after = Assessment(self.old), Assessment(self.new)
         self._old_config, self._new_config = self.old.config, self.new.config
         self._validate_ignored_needs()
+        if cablings.old_site.options.multicast and not self._old_config.transport.needs_multicast:
+            raise ArgumentError("multicast", "the cluster does not use multicast today; remove the option")
 
     def _validate_ignored_needs(self) -> None:
         """Raise ArgumentError if the user excludes a need that neither version has."""
+        if not self.old.setting.ignored:
+            return
         need_names = {need.name for need in (*list_needs(self.old), *list_needs(self.new))}
+        need_names.update(*end_state_needs(self.before, self.after))
         for name in sorted(self.old.setting.ignored):
             if name not in need_names:
                 choices = ", ".join(sorted(need_names))
                 raise ArgumentError("ignore_needs", f'"{name}" is not a need; use one of: {choices}')
 
     @cached_property
+    def _changes(self) -> list[NeedChange]:
+        return _need_changes(self.before, self.after)
+
+    @cached_property
     def comparison(self) -> NeedsComparison:
         """The needs before and after the change."""
-        changes = _need_changes(self.before, self.after)
+        cause = advice = ""
+        if not self.after.membership.is_whole:
+            cause = self.after.cause
+            if self.uses_multicast and not self.cablings.is_start_known:
+                advice = advice_for_working_site(self.old)
         return NeedsComparison(
-            changes=tuple(map(self._with_certainty, changes)),
+            nodes=self.old.setting.nodes,
+            cause=cause,
+            advice=advice,
+            changes=tuple(map(self._with_certainty, self._changes)),
             fenced=self.after.membership.fenced,
             assumptions=(
                 *self._versions.assumptions,
@@ -189,20 +219,19 @@ class NeedsCheck:
         return change
 
     def _is_failure(self, change: NeedChange) -> bool:
-        return change.is_faulty and (change.is_worse or self._requires_healthy)
+        return change.is_faulty and not change.is_only_listed and (change.is_worse or self._requires_healthy)
 
     @cached_property
     def _cabling_doubt(self) -> CablingDoubt | None:
         return find_cabling_doubt(self.cablings, (self.old, self.new), self._evaluate_cabling)
 
     def _evaluate_cabling(self, alternative: Alternative | None) -> Evaluation:
-        before, after = self.before, self.after
+        after, changes = self.after, self._changes
         if alternative is not None:
             before, after = Assessment(alternative.apply(self.old)), Assessment(alternative.apply(self.new))
-        return Evaluation(
-            is_harmful=any(map(self._is_failure, _need_changes(before, after))),
-            ranks={name: need.health.rank for name, need in after.needs.items()},
-        )
+            changes = _need_changes(before, after)
+        ranks = {name: need.health.rank for name, need in after.needs.items()}
+        return Evaluation(is_harmful=any(map(self._is_failure, changes)), ranks=ranks)
 
     def cabling_notes(self) -> list[str]:
         """Return the guessed cabling as lines of text, if the verdict depends on it."""
@@ -240,7 +269,17 @@ class NeedsCheck:
                 if doubt is not None:
                     continue
                 reason += ", if the guessed cabling is correct"
-            yield Unverified(file=self.source, reason=reason)
+            if change.latest.remedy:
+                yield Unverified(file="", reason=reason, remedy=change.latest.remedy, needs_input=True)
+            else:
+                yield Unverified(file=self.source, reason=reason, code=change.latest.doubt)
+
+    def listed_faults(self) -> Iterator[Assumption]:
+        """Yield an assumption for each fault that remains, although the cluster must be healthy."""
+        for change in self.comparison.changes:
+            if self._requires_healthy and change.is_faulty and change.is_only_listed:
+                reason = f"{change}; this is assumed to be harmless, because OLD has the same fault"
+                yield AssumptionCode.CHANGE_OUT_OF_SCOPE.assumption(file=self.source, reason=reason)
 
     def tracking_assumptions(self) -> Iterator[Assumption]:
         """Yield an assumption for each UDP port that starts to depend on connection tracking."""
@@ -294,9 +333,10 @@ def flooding_doubts(old: SiteState, states: Iterable[SiteState], source: str) ->
 
 
 def _need_changes(before: Assessment, after: Assessment) -> list[NeedChange]:
-    removed_names = [name for name in before.needs if name not in after.needs]
-    names = [*after.needs, *removed_names]
-    return [NeedChange(before=before.needs.get(name), after=after.needs.get(name)) for name in names]
+    old_end_state, new_end_state = end_state_needs(before, after)
+    old_needs, new_needs = before.needs | old_end_state, after.needs | new_end_state
+    names = [name for name in new_needs | old_needs if name not in after.state.setting.ignored]
+    return [NeedChange(before=old_needs.get(name), after=new_needs.get(name)) for name in names]
 
 
 def check_needs(old: Site, new: Site, fencing: str | None, options: NeedOptions) -> NeedsCheck | None:
@@ -308,6 +348,7 @@ def check_needs(old: Site, new: Site, fencing: str | None, options: NeedOptions)
         need_options = {
             "flows": options.flows,
             "ignore_needs": options.ignored,
+            "multicast": old.options.multicast,
             "require_healthy": options.require_healthy,
         }
         for parameter, value in need_options.items():
