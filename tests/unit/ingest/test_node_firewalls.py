@@ -195,3 +195,33 @@ def test_fix_for_imported_firewalld_files_uses_firewall_cmd(load):
     (step,) = _of_firewall(*(Firewall.model_validate({"iptables": texts}) for texts in (old, new)))
     assert step.lines[0].startswith("firewall-cmd ")
     assert "port=5405 protocol=udp" in step.lines[0]
+
+
+@pytest.mark.parametrize(
+    ("text", "direction", "protocol", "port", "passes_with_nftables"),
+    [
+        ("policy_out: DROP", Direction.OUT, UDP, 5405, False),
+        ("policy_out: DROP", Direction.OUT, TCP, 22, False),
+        ("[RULES]\nIN DROP", Direction.IN, UDP, 5412, True),
+        ("[RULES]\nIN DROP", Direction.IN, TCP, 22, True),
+        ("[RULES]\nIN ACCEPT", Direction.IN, TCP, 445, False),
+        ("[IPSET blacklist]\n10.1.0.2", Direction.IN, UDP, 5405, True),
+        ("", Direction.IN, TCP, 60000, False),
+    ],
+)
+def test_default_rules_of_the_two_proxmox_firewalls_differ(
+    load, text, direction, protocol, port, passes_with_nftables
+):
+    own, peer = ip_address("10.1.0.1"), ip_address("10.1.0.2")
+    source, destination = (own, peer) if direction is Direction.OUT else (peer, own)
+    packet = Packet(
+        protocol=protocol,
+        source=source,
+        destination=destination,
+        source_port=40000,
+        destination_port=port,
+        interface="eno1",
+    )
+    for option, passes in ((1, passes_with_nftables), (0, not passes_with_nftables)):
+        site = load({"cluster.fw": f"{ENABLED}{text}\n", "n1/host.fw": f"[OPTIONS]\nnftables: {option}\n"})
+        assert firewall_of(site).decide(direction, packet).passes is passes

@@ -53,7 +53,7 @@ def check_firewall_files(part: Inputs) -> Inputs:
     listings = [member for member in members if member.command.startswith(("iptables", "nft"))]
     if any(_COMPILED.match(line) for listing in listings for line in listing.lines()):
         return part
-    tool = "nft" if host.option("nftables") == "1" else "iptables"
+    tool = "nft" if host.selects_nftables else "iptables"
     snapshot = part.snapshots[0]
     commands = (*(listing.command for listing in listings), *snapshot.absent)
     if any(command.startswith(tool) for command in commands):

@@ -138,7 +138,7 @@ class _Builder:
             for problem in file.problems:
                 is_gap = not problem.is_skipped and not _is_rule(problem, file)
                 (self.gaps if is_gap else self.assumptions).append(problem_assumption(problem))
-        if host_file and own.option("nftables") == "1":
+        if host_file and own.selects_nftables:
             self._assume(host_file.name, USES_NFTABLES)
         if cluster is None:
             self._assume(source, _NO_CLUSTER_FILE)

@@ -28,6 +28,8 @@ class FirewallFiles:
     """The files that a rollout can install. They exclude the listings."""
     replaces_shared: bool = False
     """Whether the listings already show the effect of cluster.fw."""
+    selects_nftables: bool = field(default=False, compare=False)
+    """Whether host.fw replaces pve-firewall with proxmox-firewall."""
     proxmox: ConfigFile | None = field(default=None, compare=False, repr=False)
     firewalld: tuple[ConfigFile, ...] = field(default=(), compare=False, repr=False)
     tables: tuple[Table, ...] = field(default=(), compare=False, repr=False)

@@ -250,6 +250,7 @@ class SiteFirewalls:
             contents=tuple(contents),
             originals=tuple(self._originals(found)),
             replaces_shared=replaces_shared,
+            selects_nftables=_proxmox_tool(found.host_file) == NFT,
             proxmox=host_file,
             firewalld=tuple(firewalld),
             tables=tuple(usable),
@@ -308,7 +309,7 @@ def _distinct(tables: Sequence[Table]) -> list[Table]:
 def _proxmox_tool(host_file: ConfigFile | None) -> str:
     """Return the tool for which a node compiles the files of Proxmox VE."""
     lines = host_file.text.split("\n") if host_file else ()
-    return NFT if parse_firewall_file("", lines, Scope.HOST).option("nftables") == "1" else IPTABLES
+    return NFT if parse_firewall_file("", lines, Scope.HOST).selects_nftables else IPTABLES
 
 
 def _is_proxmox_table(table: Table) -> bool:

@@ -127,6 +127,11 @@ class FirewallFile:
     problems: list[Problem] = field(default_factory=list)
     lines: list[SourceLine] = field(default_factory=list)
 
+    @property
+    def selects_nftables(self) -> bool:
+        """Whether this is a host.fw that replaces pve-firewall with proxmox-firewall."""
+        return self.scope is Scope.HOST and self.option("nftables") == "1"
+
     def option(self, name: str, default: str = "") -> str:
         """Return the value of an option."""
         return self.options[name][0] if name in self.options else default

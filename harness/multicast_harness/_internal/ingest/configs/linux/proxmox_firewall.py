@@ -4,6 +4,8 @@ The order is that of pve-firewall. A node has the blacklist, the host's rules, t
 default rules for management and corosync, and the policy. A guest has the blacklist, the default rules for
 DHCP, its own rules and its policy. Groups, IP sets, aliases and macros are expanded. The rules for
 established connections and neighbour discovery are compiled only for a specific ``Node``.
+
+A node with ``nftables: 1`` has the default rules of proxmox-firewall instead.
 """
 
 from __future__ import annotations
@@ -35,7 +37,7 @@ from multicast_harness._internal.ingest.configs.linux.proxmox_names import Servi
 from multicast_harness._internal.ingest.configs.linux.proxmox_rules import Endpoint, Reference, Rule
 from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6
 
-USES_NFTABLES = "the node uses proxmox-firewall, which is assumed to apply the rules as pve-firewall does"
+USES_NFTABLES = "the node uses proxmox-firewall, which is assumed to parse the files as pve-firewall does"
 _MANAGEMENT_PORTS = {"in": "22,3128,5900:5999,8006,60000:60050", "out": "22,3128,5900:5999,8006"}
 _LOCAL_NETWORK, _MANAGEMENT = Reference("dc", "local_network"), Reference("dc", "management", is_set=True)
 _COROSYNC = Match("-p udp --dport 5404:5405")
@@ -46,6 +48,15 @@ _DHCP_PORTS = {4: (67, 68), 6: (547, 546)}
 _ICMP_OPTIONS = {str(ICMP): "--icmp-type", str(ICMPV6): "--icmpv6-type"}
 _ICMP_ERRORS = {4: (str(ICMP), ("3/4", "11")), 6: (str(ICMPV6), ("1", "2", "3"))}
 """The protocol and the types of the error messages that pass even if the policy is to drop."""
+_NFTABLES_ICMP_ERRORS = {4: ("3", "4", "11"), 6: ("1", "2", "3", "4")}
+_NFTABLES_NEIGHBOUR_DISCOVERY = {"in": ("133", "134", "135", "136", "137"), "out": ("133", "135", "136")}
+_NFTABLES_NOISE = (
+    "-p udp -m multiport --dports 135,137:139,445,1900",
+    "-p udp --sport 137 --dport 1024:65535",
+    "-p tcp -m multiport --dports 135,139,445",
+    "-p udp --sport 53",
+)
+"""The incoming SMB, UPnP and stray DNS packets that proxmox-firewall drops regardless of the user's rules."""
 _COMPILED_OR_HARMLESS = re.compile(r"enable|dhcp|policy_\w+|nosmurfs|log_\w+|\w+_log_level")
 _DEFAULTS = {
     Scope.HOST: {
@@ -96,7 +107,8 @@ def compile_firewall(
 
     Without ``node``, the default rules of a node are approximated, so that they suit every node.
     """
-    return list(_Compiler(cluster, own, version, node).rules())
+    compiler = _NftablesCompiler if own.selects_nftables else _Compiler
+    return list(compiler(cluster, own, version, node).rules())
 
 
 def _with_local_network(cluster: FirewallFile, subnet: Network | None) -> FirewallFile:
@@ -165,10 +177,8 @@ class _Compiler:
 
     def _node_rules(self, node: Node) -> Iterator[CompiledRule]:
         """Yield the default rules for management and corosync, exactly as one node has them."""
-        for direction, side, peers in (("in", "s", _MANAGEMENT), ("out", "d", _LOCAL_NETWORK)):
-            ports = Match(f"-p tcp -m multiport --dports {_MANAGEMENT_PORTS[direction]}")
-            for peer in self._addresses(peers, side, self._cluster):
-                yield CompiledRule(direction, (peer, ports), True, peer.origins)
+        for direction, ports in _MANAGEMENT_PORTS.items():
+            yield from self._management_rules(direction, ports)
             if node.uses_multicast:
                 yield CompiledRule(direction, (Match("-m addrtype --dst-type MULTICAST"), _COROSYNC), True)
             for match in self._rings(node, direction):
@@ -201,16 +211,24 @@ class _Compiler:
 
     def _cluster_rules(self) -> Iterator[CompiledRule]:
         """Yield the default rules for management and corosync."""
-        for direction, side in (("in", "s"), ("out", "d")):
+        for direction, ports in _MANAGEMENT_PORTS.items():
+            yield from self._management_rules(direction, ports)
+            yield CompiledRule(direction, (_COROSYNC,), True, is_restricted=True)
+
+    def _management_rules(self, direction: str, ports: str) -> Iterator[CompiledRule]:
+        """Yield the rules that accept some TCP ports from the management hosts, or to the local network."""
+        side, reference = ("s", _MANAGEMENT) if direction == "in" else ("d", _LOCAL_NETWORK)
+        if self._node is not None:
+            peers = list(self._addresses(reference, side, self._cluster))
+        else:
             # Unless the alias is defined, it stands for the subnet of the node.
             has_alias = _LOCAL_NETWORK.name in self._cluster.aliases
             peers = list(self._addresses(_LOCAL_NETWORK, side, self._cluster)) if has_alias else [Match()]
             if direction == "in" and "management" in self._cluster.ipsets:
                 peers += self._addresses(_MANAGEMENT, side, self._cluster)
-            ports = Match(f"-p tcp -m multiport --dports {_MANAGEMENT_PORTS[direction]}")
-            for peer in peers:
-                yield CompiledRule(direction, (peer, ports), True, peer.origins, is_restricted=not peer.text)
-            yield CompiledRule(direction, (_COROSYNC,), True, is_restricted=True)
+        service = Match(f"-p tcp -m multiport --dports {ports}")
+        for peer in peers:
+            yield CompiledRule(direction, (peer, service), True, peer.origins, is_restricted=not peer.text)
 
     def _policy(self, direction: str, file: FirewallFile) -> Iterator[CompiledRule]:
         key = f"policy_{direction}"
@@ -279,6 +297,41 @@ class _Compiler:
             hole_lines = tuple(line for _, lines in holes for line in lines)
             for part in _without(network, [hole for hole, _ in holes]):
                 yield Match(f"-{side} {part}", (*sources, *hole_lines))
+
+
+class _NftablesCompiler(_Compiler):
+    """Compiles a node's firewall in the order of resources/proxmox-firewall.nft in proxmox-firewall.
+
+    The default rules precede the user's rules. There is no blacklist, and no default rule accepts outgoing
+    corosync, IGMP or management traffic.
+    """
+
+    def rules(self) -> Iterator[CompiledRule]:
+        if self._node is not None:
+            yield from self._connection_rules()
+        yield CompiledRule("in", (Match("-p igmp"),), True)
+        yield from self._management_rules("in", "22,3128,5900:5999,8006")
+        yield CompiledRule("in", (Match("-p udp --dport 5405:5412"),), True)
+        selection = self._own.options["nftables"][1]
+        for text in _NFTABLES_NOISE:
+            yield CompiledRule("in", (Match(text),), False, (selection, *self._switches))
+        for rule, source in (*self._own.rules, *self._cluster.rules):
+            yield from self._expand(rule, (source,), self._own)
+        for direction in CHAINS:
+            for compiled in self._policy(direction, self._cluster):
+                yield replace(compiled, origins=(*compiled.origins, selection))
+
+    def _connection_rules(self) -> Iterator[CompiledRule]:
+        allows_discovery = self._own.option("ndp") != "0"
+        for direction, discovery_kinds in _NFTABLES_NEIGHBOUR_DISCOVERY.items():
+            yield CompiledRule(direction, (), True, interface="lo")
+            for kind in _NFTABLES_ICMP_ERRORS[self._version]:
+                yield CompiledRule(direction, (icmp_match(self._version, kind),), True)
+            yield CompiledRule(direction, (INVALID,), False, self._switches)
+            yield CompiledRule(direction, (ESTABLISHED,), True)
+            if self._version == 6:
+                for kind in discovery_kinds:
+                    yield CompiledRule(direction, (icmp_match(6, kind),), allows_discovery, self._switches)
 
 
 def _contains(outer: Network, inner: Network) -> bool:

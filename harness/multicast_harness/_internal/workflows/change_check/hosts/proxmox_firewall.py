@@ -317,7 +317,7 @@ class _FirewallComparison:
 
 
 def _selects_nftables(file: FirewallFile | None) -> bool:
-    return file is not None and file.option("nftables") == "1"
+    return file is not None and file.selects_nftables
 
 
 def _problems(file: FirewallFile | None) -> Sequence[Problem]:
