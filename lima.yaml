@@ -21,5 +21,13 @@ provision:
     #!/bin/sh
     set -eu
     # With some mount types, Lima mounts the repository only after this script has started.
-    timeout 120 sh -c 'until [ -x "$0" ]; do sleep 1; done' "$LIMA_CIDATA_MOUNTS_0_MOUNTPOINT/.ci/provision"
-    exec "$LIMA_CIDATA_MOUNTS_0_MOUNTPOINT/.ci/provision" "$LIMA_CIDATA_USER" /opt/multicast-harness
+    for _ in $(seq 120); do
+      script=$(LC_ALL=C.UTF-8 findmnt --list --noheadings --output TARGET --types virtiofs,fuse.sshfs |
+        while IFS= read -r folder; do
+          if [ -d "$folder/harness/multicast_harness" ]; then printf '%s\n' "$folder/.ci/provision"; break; fi
+        done)
+      [ -z "$script" ] || exec "$script" '{{.User}}' /opt/multicast-harness
+      sleep 1
+    done
+    echo "the repository is not mounted; start the machine with --mount" >&2
+    exit 1

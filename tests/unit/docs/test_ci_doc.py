@@ -265,3 +265,18 @@ def test_referenced_ci_scripts_exist(place):
     text = (ROOT / place).read_text(encoding="utf-8")
     scripts = set(re.findall(r"\.ci/([\w-]+)", text))
     assert all(os.access(ROOT / ".ci" / script, os.X_OK) for script in scripts), scripts
+
+
+def test_lima_script_provisions_from_the_mounted_repository(tmp_path):
+    clone = tmp_path / "my clone"
+    (clone / "harness/multicast_harness").mkdir(parents=True)
+    (clone / ".ci").mkdir()
+    (clone / ".ci/provision").symlink_to("/bin/echo")
+    (step,) = yaml.safe_load((ROOT / "lima.yaml").read_text(encoding="utf-8"))["provision"]
+    mounts = f"findmnt() {{ echo '{tmp_path}'; echo '{clone}'; }}\n"
+
+    output = subprocess.check_output(
+        ["sh", "-c", mounts + step["script"].replace("{{.User}}", "ada")], text=True
+    )
+
+    assert output == "ada /opt/multicast-harness\n"

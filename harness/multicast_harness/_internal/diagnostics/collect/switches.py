@@ -55,7 +55,9 @@ SWITCHES = {
         state=(_SNOOPING, f"{_SNOOPING} vlan VLAN"),
     ),
     "arista-eos": ShowCommands(
-        state=_CISCO_STATE, events=_cisco_events("show interfaces", "errdisabled", "show logging")
+        # EOS 4.23 renamed the querier command, so a switch may reject either name.
+        state=(*_CISCO_STATE, "show igmp snooping querier"),
+        events=_cisco_events("show interfaces", "errdisabled", "show logging"),
     ),
     "cisco-ios": ShowCommands(
         neighbours="show lldp neighbors detail",

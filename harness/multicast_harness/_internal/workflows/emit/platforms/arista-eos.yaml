@@ -26,8 +26,10 @@ sources:
 
 checks:
   querier:
-    command: show ip igmp snooping querier vlan {vlan}
-    note: The output must list the address of a querier for VLAN {vlan}.
+    command: show igmp snooping querier vlan {vlan}
+    note: >-
+      The output must list the address of a querier for VLAN {vlan}. Before EOS 4.23, the command is
+      "show ip igmp snooping querier".
     source: remembered
   groups:
     command: show ip igmp snooping groups vlan {vlan}
@@ -79,31 +81,31 @@ changes:
     undo: |
       no ip igmp snooping vlan {vlan} querier
       no ip igmp snooping vlan {vlan} querier address
-    proof: show ip igmp snooping querier
+    proof: show igmp snooping querier
     source: avd
     verified: true
   querier address:
     lines: ip igmp snooping vlan {vlan} querier address {address}
     undo: no ip igmp snooping vlan {vlan} querier address
-    proof: show ip igmp snooping querier
+    proof: show igmp snooping querier
     source: avd
     verified: true
   querier version:
     lines: ip igmp snooping vlan {vlan} querier version {version}
     undo: no ip igmp snooping vlan {vlan} querier version
-    proof: show ip igmp snooping querier status
+    proof: show igmp snooping querier status
     source: avd
     verified: true
   querier interval:
     lines: ip igmp snooping vlan {vlan} querier query-interval {seconds}
     undo: no ip igmp snooping vlan {vlan} querier query-interval
-    proof: show ip igmp snooping querier status
+    proof: show igmp snooping querier status
     source: avd
     verified: true
   querier max response:
     lines: ip igmp snooping vlan {vlan} querier max-response-time {seconds}
     undo: no ip igmp snooping vlan {vlan} querier max-response-time
-    proof: show ip igmp snooping querier status
+    proof: show igmp snooping querier status
     source: avd
     verified: true
   router port:

@@ -94,7 +94,7 @@ checks:
   forwarding:
     command: show spanning-tree interface {port}
     expected: [FWD]
-    unexpected: [BLK, LIS, LRN]
+    unexpected: [BLK, BKN, LIS, LRN]
     source: outputs
     verified: true
   vlan:

@@ -112,7 +112,7 @@ checks:
   forwarding:
     command: show spanning-tree interface {port}
     expected: [FWD]
-    unexpected: [BLK, LRN]
+    unexpected: [BLK, BKN, LRN]
     source: remembered
 
 changes:

@@ -41,7 +41,7 @@ _USUAL_TOOLS = (
 )
 _REAPPLIED = re.compile(
     r"\[ipv[46]\]|(?:address(?:es)?\d*|gateway|routes?\d*|route-metric|never-default|dns|dns-search|method"
-    r"|may-fail|zone|timestamp|autoconnect(?:-priority)?|miimon|updelay|downdelay|primary"
+    r"|may-fail|zone|timestamp|autoconnect|miimon|updelay|downdelay|primary"
     r"|(?:IPADDR|PREFIX|NETMASK|GATEWAY|DNS)\d*|DOMAIN|DEFROUTE|BOOTPROTO|ZONE|ONBOOT) ?=.*"
 )
 """Matches the lines of keyfiles and ifcfg files that NetworkManager is known to change in place."""
