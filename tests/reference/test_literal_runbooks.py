@@ -63,9 +63,11 @@ def require_lab():
         pytest.skip(machine.MISSING_TOOLS)
 
 
-def predict_runbook(rollout, folder):
+def predict_runbook(rollout, folder, steps=None):
     rollout.write(folder)
-    rehearsal = rehearse(folder / "old", folder / "new", fencing=rollout.layout.options[1], lab=False)
+    rehearsal = rehearse(
+        folder / "old", folder / "new", steps=steps, fencing=rollout.layout.options[1], lab=False
+    )
     runbook = rehearsal.as_data()["runbook"]
     assert runbook["is_safe"], rehearsal.verdict
     return runbook
@@ -83,6 +85,17 @@ def test_pasted_runbook_leads_to_the_new_state_and_back(rollout, programs, tmp_p
     runbook = predict_runbook(rollout, tmp_path)
     commands = str([step["commands"] for step in runbook["steps"]])
     assert [program for program in programs if program not in commands] == []
+
+    assert runbooks.follow(rollout, tmp_path, runbook, tmp_path / "lab") == []
+
+
+def test_prepared_script_creates_a_bond_after_the_switch_has_cut_off_the_host(tmp_path):
+    rollout = ROLLOUTS["catalyst-lacp-bond"]
+    steps = ["stop corosync on pve1", "apply cat1 for pve1", "apply pve1", "start corosync on pve1"]
+    steps += ["apply pve2", "apply cat1 for pve2", "apply pve3", "apply cat1"]
+    (tmp_path / "steps").write_text("\n".join(steps))
+    runbook = predict_runbook(rollout, tmp_path, tmp_path / "steps")
+    assert [len(block["lines"]) for block in runbook["steps"][2]["commands"]] == [1]
 
     assert runbooks.follow(rollout, tmp_path, runbook, tmp_path / "lab") == []
 

@@ -47,3 +47,17 @@ def test_ignored_property_is_not_rehearsed_with_the_rest_of_its_line(tmp_path):
     (new / "crs.rsc").write_text((old / "crs.rsc").read_text().replace(port, f"{port} horizon=1"))
 
     assert [item.change for item in rehearse(old, new, lab=False).open_doubts if item.line] == ["added"]
+
+
+def test_edit_of_the_hosts_file_does_not_wait_for_multicast_timers(tmp_path):
+    old = write_site(tmp_path / "old", QUERIER)
+    new = write_site(tmp_path / "new", QUERIER.replace("20.2", "20.3"))
+    node = min(old.glob("*/etc")).parent.name
+    for site, line in ((old, "127.0.0.1 localhost"), (new, "127.0.0.1 localhost\n10.50.20.99 backup")):
+        with (site / node / "etc/hosts").open("a") as file:
+            print(line, file=file)
+    (tmp_path / "steps").write_text(f"apply {node} network\napply tor\n")
+
+    steps = rehearse(old, new, steps=tmp_path / "steps", lab=False).as_data()["runbook"]["steps"]
+
+    assert [step["wait_s"] > 260 for step in steps[:2]] == [False, True]

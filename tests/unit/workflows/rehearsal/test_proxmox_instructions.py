@@ -11,7 +11,7 @@ from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.procedures.instructions.steps import step_instructions
 
 from support.sites.generated_sites import Site, Uplink, harmful_steps, parser_for, perform_all
-from tests.unit.workflows.rehearsal.cluster_commands import commands, last_instructions, succeeds
+from tests.unit.workflows.rehearsal.cluster_commands import commands, last_instructions, succeeds, tools
 from tests.unit.workflows.rehearsal.cluster_sites import (
     FOUR,
     PROXMOX,
@@ -132,9 +132,75 @@ def test_step_and_undo_wait_until_the_shared_folder_is_writable(tmp_path, old, n
         "pve-firewall() { :; }; iptables-save() { :; }; ip6tables-save() { :; }"
     )
 
-    for block in (instructions.commands[0], instructions.undo[0]):
+    for block in (instructions.commands[0], instructions.undo[0 if transition.reloader else 1]):
         shared.unlink(missing_ok=True)
         assert succeeds([block], "n1", functions, root)
+
+
+@pytest.mark.parametrize("votes", [3, 2, 1])
+@pytest.mark.parametrize(("nftables", "stop"), [(0, "stop"), (1, "stop proxmox-firewall")])
+def test_firewall_undo_stops_the_daemon_only_if_votes_are_missing(tmp_path, nftables, stop, votes):
+    text = f"[OPTIONS]\nnftables: {nftables}\n[RULES]\n"
+    files, path = with_host_rules(PROXMOX, {}).files, "etc/pve/nodes/n1/host.fw"
+    old = replace(PROXMOX, files={**files, f"n1/{path}": text})
+    new = replace(PROXMOX, files={**files, f"n1/{path}": f"{text}IN DROP -p tcp -dport 81\n"})
+    found = last_instructions(parser_for(tmp_path, old, new), "apply n1 firewall")
+    root, calls = tmp_path / "root", tmp_path / "calls"
+    (root / path).parent.mkdir(parents=True)
+    (root / path).write_text(text)
+    (root / "etc/pve/local").symlink_to("nodes/n1")
+    assert succeeds(found.commands, "n1", "pve-firewall() { :; }", root)
+    if votes < 3:
+        (root / "etc/pve").rename(root / "etc/locked")
+    # Stopping the daemon restores the votes and the shared folder.
+    daemon = "systemctl" if nftables else "pve-firewall"
+    functions = (
+        f"if test -d {root}/etc/pve; then {tools()}; else {tools(votes)}; fi; unset -f cmp\n"
+        f'pve-firewall() {{ :; }}; {daemon}() {{ echo "$@" >> {calls}\n'
+        f"test $1 != stop || mv {root}/etc/locked {root}/etc/pve; }}"
+    )
+
+    assert succeeds(found.undo, "n1", functions, root)
+
+    assert (root / path).read_text() == text
+    start = stop.replace("stop", "start")
+    assert calls.read_text().splitlines() == ([stop, start] if votes < 3 else [start])
+
+
+@pytest.mark.parametrize("option", ["", " --use_ssh"], ids=["release-4", "release-5"])
+def test_join_with_corosync_2_uses_the_options_that_pvecm_has(tmp_path, capfd, option):
+    corosync_2 = ("transport: knet", "secauth: on\ntransport: udpu")
+    old, new = edited(PROXMOX, corosync_2), edited(replace(PROXMOX, nodes=FOUR, version=2), corosync_2)
+    join = step_instructions(safe_order(parser_for(tmp_path, old, new))[-1]).commands[0]
+
+    assert succeeds([join], "n4", f'pvecm() {{ test $1 = help && echo "{option}" || echo "$@"; }}')
+
+    assert capfd.readouterr().out == f"add 10.0.0.1{option} --nodeid 4 --ring0_addr 10.0.0.4\n"
+
+
+def test_name_of_a_quorum_device_is_resolved_for_pvecm(tmp_path):
+    old = replace(PROXMOX, nodes=TWO)
+    new = replace(old, version=2, quorum="device {\nmodel: net\nvotes: 1\nnet {\nhost: localhost\n}\n}")
+    found = last_instructions(parser_for(tmp_path, old, new), "apply corosync.conf")
+    ((node, line),) = commands(found.commands, "pvecm")
+
+    block = replace(found.commands[0], devices=(node,), lines=(line,))
+    assert succeeds([block], node, 'pvecm() { test "$3" = 127.0.0.1 -o "$3" = ::1; }')
+
+
+@pytest.mark.parametrize("step", ["apply n1", "restart n1"])
+def test_pending_change_of_the_web_interface_stops_a_step(tmp_path, step):
+    parser = parser_for(tmp_path, PROXMOX, replace(PROXMOX, bridge_lines={"n1": " bridge-mcsnoop 0"}))
+    blocks = step_instructions(perform_all(parser, step)[0]).commands
+    root = tmp_path / "old/n1"
+    (root / "var/lib").mkdir(parents=True)
+    functions = "ifreload() { :; }; ip() { :; }; systemctl() { :; }"
+    pending = root / "etc/network/interfaces.new"
+
+    pending.touch()
+    assert not succeeds(blocks, "n1", functions, root)
+    pending.unlink()
+    assert succeeds(blocks, "n1", functions, root)
 
 
 @pytest.mark.parametrize(("totem", "has_ifreload"), [("transport: knet", True), ("secauth: on", False)])

@@ -38,7 +38,7 @@ def predict_instructions(old: Site, new: Site, on_progress: Callable[[str], None
         alternative = next(alternatives(parser, has_order=False, on_progress=on_progress), None)
         procedure = procedure if alternative is None else alternative.procedure
     transitions = with_undo_versions(procedure.transitions)
-    steps = [step_instructions(transition) for transition in transitions]
+    steps = [step_instructions(transition, procedure=transitions) for transition in transitions]
     # A further commit on a switch confirms the previous one, so each switch needs only one confirmation.
     confirming: dict[CommandBlock, None] = {}
     for transition in transitions:

@@ -7,7 +7,10 @@ from collections.abc import Iterator
 
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.site.devices import Bridge
+from multicast_harness._internal.site.host_files import HOSTS_FILE
 from multicast_harness._internal.workflows.needs.state import SiteState
+from multicast_harness._internal.workflows.procedures.instructions.file_steps import changed_files
+from multicast_harness._internal.workflows.procedures.ordering.kernel_state import NetworkChange
 from multicast_harness._internal.workflows.procedures.ordering.steps import StepAction, StepTransition
 from multicast_harness._internal.workflows.procedures.ordering.switch_effects import switch_outages
 from multicast_harness._internal.workflows.rehearsal.network import RehearsalNetwork
@@ -20,7 +23,7 @@ from multicast_harness._internal.workflows.replica.site_replica import (
 _REPORT_DELAY_S = 10.0
 """The time for which hosts may still send reports after the last query, or after joining a group."""
 _BRIDGE_TIMERS = ("membership_interval", "other_querier_interval", "query_interval")
-_PATH_ACTIONS = (StepAction.NETWORK, StepAction.CABLES, StepAction.FIREWALL, StepAction.SHARED_FIREWALL)
+_PATH_ACTIONS = (StepAction.CABLES, StepAction.FIREWALL, StepAction.SHARED_FIREWALL)
 
 
 class MulticastTimers:
@@ -55,6 +58,8 @@ class MulticastTimers:
         before, after, step = transition.before, transition.after, transition.step
         if step.devices(*_PATH_ACTIONS) or self._network.changes(before, after):
             return True
+        if not all(_changes_only_names(transition, name) for name in step.devices(StepAction.NETWORK)):
+            return True
         if switch_outages(before, after).rows:  # A port that restarts loses its memberships.
             return True
         if self._network.switches_off(before) != self._network.switches_off(after):
@@ -83,6 +88,16 @@ class MulticastTimers:
             return list(switch_timers_s(plan_of_network(network), of_queriers=True))
         except ScenarioError:  # The rehearsal reports the error when it plans its own scenario.
             return [DEFAULT_MEMBERSHIP_S]
+
+
+def _changes_only_names(transition: StepTransition, name: str) -> bool:
+    """Return whether a step changes only the /etc/hosts of a host, so that no network tool runs."""
+    old, new = transition.before.hosts.get(name), transition.after.hosts.get(name)
+    if old is None or new is None:
+        return False
+    paths = [change.path for change in changed_files(old.files, new.files)]
+    interfaces = NetworkChange(before=old, after=new)
+    return paths == [HOSTS_FILE] and interfaces.old == interfaces.new
 
 
 def _bridges(state: SiteState) -> Iterator[Bridge]:

@@ -31,6 +31,8 @@ class RunbookStep:
     result: StepResult
     has_commands: bool
     rollback: ProcedureTrial | None = None
+    procedure: tuple[StepTransition, ...] = ()
+    """All steps of the runbook or rollback that contains this step."""
 
     @property
     def text(self) -> str:
@@ -42,7 +44,7 @@ class RunbookStep:
         """The commands that perform, check and undo the step."""
         if not self.has_commands:
             return Instructions()
-        return step_instructions(self.result.slot.transition, self.result.working)
+        return step_instructions(self.result.slot.transition, self.result.working, self.procedure)
 
     @property
     def commands(self) -> list[CommandBlock]:
@@ -80,9 +82,10 @@ class RunbookStep:
             return []
         # The first result describes the cluster before the rollout.
         results = self.rollback.results[self.number + 1 :]
+        procedure = tuple(result.slot.transition for result in results)
         steps = []
         for number, result in enumerate(results, 1):
-            steps.append(RunbookStep(number=number, result=result, has_commands=True))
+            steps.append(RunbookStep(number=number, result=result, has_commands=True, procedure=procedure))
         return steps
 
     @property
@@ -206,12 +209,17 @@ class Runbook:
     ) -> Runbook:
         """Return the runbook of a trial. ``rollbacks`` holds the way back from each step, by its number."""
         has_commands = trial.is_safe and is_end_state_sound
+        procedure = tuple(result.slot.transition for result in trial.results[1:])
         steps = []
         for number, result in enumerate(trial.results[1:], 1):
             is_for_operator = has_commands and not result.slot.is_final_restart
             steps.append(
                 RunbookStep(
-                    number=number, result=result, has_commands=is_for_operator, rollback=rollbacks.get(number)
+                    number=number,
+                    result=result,
+                    has_commands=is_for_operator,
+                    rollback=rollbacks.get(number),
+                    procedure=procedure,
                 )
             )
         return cls(title=title, trial=trial, all_steps=tuple(steps), has_commands=has_commands)

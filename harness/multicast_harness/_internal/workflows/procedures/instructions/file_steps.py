@@ -14,11 +14,15 @@ from multicast_harness._internal.workflows.procedures.instructions.files import 
     check_lines,
     file_notes,
     file_obstacles,
+    staged_install_lines,
+    staging_lines,
     step_file,
     undo_lines,
+    write_lines,
 )
 from multicast_harness._internal.workflows.procedures.instructions.kernel_checks import with_functions
 from multicast_harness._internal.workflows.procedures.instructions.model import (
+    ONLY_WAITS,
     CommandBlock,
     Instructions,
     Outline,
@@ -42,6 +46,15 @@ class Loading:
     records: Sequence[str] = ()
     notes: tuple[str, ...] = ()
     is_tested: bool = True
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SplitBlock:
+    """The block ``whole`` in two parts: a ``preparation`` without effect, and a one-line ``activation``."""
+
+    whole: CommandBlock
+    preparation: CommandBlock
+    activation: CommandBlock
 
 
 def changed_files(old: Sequence[HostFile], new: Sequence[HostFile]) -> Iterator[FileChange]:
@@ -88,6 +101,20 @@ def file_instructions(
     )
     check = CommandBlock(devices=(device,), lines=(*file_checks, *with_functions(checks)))
     return Instructions(commands=(commands,), checks=(check,), undo=(undo,), obstacles=tuple(obstacles))
+
+
+def split_block(whole: CommandBlock, changes: Sequence[FileChange], loading: Loading) -> SplitBlock:
+    """Split the block that ``file_instructions`` returns for some changes and their loading."""
+    path = f"{changes[0].backup}/apply"
+    installation = staged_install_lines(changes, [*loading.validation, *loading.before])
+    script = ["set -e", *_block(replace(loading, probe=""), installation), "echo OK"]
+    staging = _block(replace(loading, after=()), [*staging_lines(changes), *write_lines(path, script)])
+    note = "Prepares the following change while SSH still works. A later command at the console applies it."
+    return SplitBlock(
+        whole=whole,
+        preparation=replace(whole, lines=staging, notes=(note, *whole.notes), files=(), outline=ONLY_WAITS),
+        activation=replace(whole, lines=(f"bash {path}",), notes=("Applies the prepared network change.",)),
+    )
 
 
 def _block(loading: Loading, installation: Sequence[str]) -> tuple[str, ...]:

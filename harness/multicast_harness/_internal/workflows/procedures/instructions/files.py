@@ -117,17 +117,43 @@ def change_lines(changes: Sequence[FileChange], validation: Sequence[str] = ()) 
 
     The commands in ``validation`` run when the backup folders hold the new files, before any is installed.
     """
-    script = _Script()
-    for change in changes:
-        _guard(script, change)
-        if change.upload:
-            _check_settings(script, change.new_version, change.upload)
-    for change in changes:
-        _stage(script, change)
+    script = _staging_script(changes)
     script.add(*validation)
     for change in changes:
         _install(script, change)
     return script.lines
+
+
+def staging_lines(changes: Sequence[FileChange]) -> list[str]:
+    """Return the first part of ``change_lines``, which compares the files and fills the backup folders."""
+    return _staging_script(changes).lines
+
+
+def staged_install_lines(changes: Sequence[FileChange], preparation: Sequence[str]) -> list[str]:
+    """Return the commands that install the files from ``staging_lines``, unless a file has changed since.
+
+    The commands in ``preparation`` run when all files have been compared, before any is installed.
+    """
+    script = _Script()
+    for change in changes:
+        if change.old is None or change.new is None:
+            _guard(script, change)
+        else:
+            script.select(change)
+            failure = _failure('"$file"', "has changed since the preparation")
+            script.add(f'cmp -s "$file" $backup/old || {functions.IS_INSTALLED} ||', f"  {failure}")
+    script.add(*preparation)
+    for change in changes:
+        _install(script, change)
+    return script.lines
+
+
+def write_lines(path: str, lines: Sequence[str]) -> list[str]:
+    """Return the command that writes some lines without secrets to a file."""
+    if all(_fits_here_document(line) for line in lines):
+        return [f"cat > {quote(path)} <<'{_DELIMITER}'", *map(str, lines), _DELIMITER]
+    arguments = [f"  {quote(line)} \\" for line in lines]
+    return ["printf '%s\\n' \\", *arguments, f"  > {quote(path)}"]
 
 
 def undo_lines(changes: Sequence[FileChange], preparation: Sequence[str] = ()) -> list[str]:
@@ -299,6 +325,17 @@ class _Script:
         """Select a file, unless it is selected already."""
         if change is not self._selected:
             self.call_selecting(change, functions.SELECT_FILE, f"select_file {_file_arguments(change)}")
+
+
+def _staging_script(changes: Sequence[FileChange]) -> _Script:
+    script = _Script()
+    for change in changes:
+        _guard(script, change)
+        if change.upload:
+            _check_settings(script, change.new_version, change.upload)
+    for change in changes:
+        _stage(script, change)
+    return script
 
 
 def _file_arguments(change: FileChange) -> str:

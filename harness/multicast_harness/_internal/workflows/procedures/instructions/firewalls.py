@@ -11,6 +11,7 @@ import re
 import shlex
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
+from dataclasses import replace
 
 from multicast_harness._internal.ingest.configs.linux.firewalld_files import (
     ConfigFile,
@@ -23,6 +24,11 @@ from multicast_harness._internal.secrets import HIDDEN, redact_rules
 from multicast_harness._internal.site.firewall import Table
 from multicast_harness._internal.site.host_files import HostFile
 from multicast_harness._internal.site.ufw_files import UFW_FILES
+from multicast_harness._internal.workflows.procedures.instructions.cluster.firewall_service import (
+    NFTABLES_SERVICE,
+    FirewallService,
+    firewall_service,
+)
 from multicast_harness._internal.workflows.procedures.instructions.file_steps import (
     Loading,
     changed_files,
@@ -67,14 +73,17 @@ def firewall_instructions(transition: StepTransition) -> Instructions:
     devices = [operation.device for operation in transition.step.operations]
     for name in dict.fromkeys(devices):
         if name:
-            part = _node_instructions(name, before.firewalls.get(name), after.firewalls.get(name))
+            node, old, new = name, before.firewalls.get(name), after.firewalls.get(name)
         else:  # An operation without a device changes cluster.fw, which any quorate node can write.
-            part = _node_instructions(writing_node(before), before.shared_firewall, after.shared_firewall)
+            node, old, new = writing_node(before), before.shared_firewall, after.shared_firewall
+        part = _node_instructions(node, old, new, firewall_service(after, node))
         instructions = instructions.then(part)
     return instructions
 
 
-def _node_instructions(node: str, old: FirewallFiles | None, new: FirewallFiles | None) -> Instructions:
+def _node_instructions(
+    node: str, old: FirewallFiles | None, new: FirewallFiles | None, service: FirewallService
+) -> Instructions:
     """Return the instructions for the changed firewall files of a node, grouped by their tools."""
     old_files = old.originals if old else ()
     new_files = new.originals if new else ()
@@ -101,7 +110,7 @@ def _node_instructions(node: str, old: FirewallFiles | None, new: FirewallFiles 
     if firewalld_files:
         instructions = instructions.then(_firewalld_instructions(node, firewalld_files))
     if proxmox_files:
-        instructions = instructions.then(_proxmox_instructions(node, proxmox_files))
+        instructions = instructions.then(_proxmox_instructions(node, proxmox_files, service))
     return instructions
 
 
@@ -159,13 +168,17 @@ def _recorded(listing: str, record: str) -> tuple[str, list[str]]:
 # --- Proxmox VE and firewalld -------------------------------------------------------------------------------
 
 
-def _proxmox_instructions(node: str, changes: Sequence[FileChange]) -> Instructions:
+def _proxmox_instructions(node: str, changes: Sequence[FileChange], service: FirewallService) -> Instructions:
     # The daemon reads the files every 10 s. Its status ends in "(pending changes)" until it has applied them.
     loading = Loading(
         after=["sleep 11  # pve-firewall applies the files every 10 s"],
         probe="command -v pve-firewall",
     )
     checks = [lacks("(pending changes)", "pve-firewall status")]
+    if service is NFTABLES_SERVICE:
+        # This daemon has no status command. It needs up to 5 s more after pve-firewall has handed over.
+        loading = replace(loading, after=["sleep 16  # the firewall applies the files within 15 s"])
+        checks = [service.is_running]
     return file_instructions(node, changes, forward=loading, backward=loading, checks=checks)
 
 

@@ -14,8 +14,10 @@ from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.procedures.instructions import activation
 from multicast_harness._internal.workflows.procedures.instructions.file_steps import (
     Loading,
+    SplitBlock,
     changed_files,
     file_instructions,
+    split_block,
 )
 from multicast_harness._internal.workflows.procedures.instructions.files import PRIVATE_MODE, FileChange
 from multicast_harness._internal.workflows.procedures.instructions.kernel_checks import (
@@ -38,6 +40,11 @@ from multicast_harness._internal.workflows.procedures.ordering.restarts import (
 from multicast_harness._internal.workflows.procedures.ordering.steps import StepTransition
 
 _PRIVATE_FILE = re.compile(r"/system-connections/|/netplan/")
+NO_PENDING_CHANGES = (
+    "test ! -e /etc/network/interfaces.new ||",
+    '  { echo "the next boot would install interfaces.new; revert the pending changes first" >&2; false; }',
+)
+"""The guard against network changes that the web interface of Proxmox VE has saved, but not applied."""
 
 
 def network_instructions(transition: StepTransition) -> Instructions:
@@ -51,6 +58,18 @@ def network_instructions(transition: StepTransition) -> Instructions:
         elif old is not new:
             instructions = instructions.then(_changed_host(old, new, transition.before))
     return instructions
+
+
+def split_host_change(transition: StepTransition, name: str) -> SplitBlock | None:
+    """Split the commands that change a host's network. Return None if they activate no files."""
+    state = transition.before
+    old, new = state.hosts[name], transition.after.hosts[name]
+    restarts = decide_restarts(old, new, state)
+    commands = _changed_host(old, new, state).commands
+    if not (restarts.tools and commands and commands[0].files):
+        return None
+    file_changes, _obstacles = _file_changes(old, new)
+    return split_block(commands[0], file_changes, _forward_loading(restarts, state))
 
 
 def _new_host(host: Host) -> Instructions:
@@ -93,7 +112,7 @@ def _changed_host(old: Host, new: Host, state: SiteState) -> Instructions:
     forward = backward = Loading()  # A change to /etc/hosts alone needs no activation.
     if restarts.tools:
         (tool,) = restarts.tools
-        forward = _loading(tool, restarts)
+        forward = _forward_loading(restarts, state)
         backward = _loading(tool, decide_restarts(new, old, state))
     return file_instructions(new.name, file_changes, forward, backward, checks)
 
@@ -141,6 +160,15 @@ def _changed_file_without_path(old: Host, new: Host) -> str:
     if old_settings == new_settings:
         return ""
     return new_files[0].name if new_files else old_files[0].name
+
+
+def _forward_loading(restarts: Restarts, state: SiteState) -> Loading:
+    """Return the commands that activate a change of one tool's files, with the guards that an undo omits."""
+    (tool,) = restarts.tools
+    loading = _loading(tool, restarts)
+    if not state.setting.is_proxmox:
+        return loading
+    return replace(loading, guards=[*NO_PENDING_CHANGES, *loading.guards])
 
 
 def _loading(tool: NetworkTool, restarts: Restarts) -> Loading:

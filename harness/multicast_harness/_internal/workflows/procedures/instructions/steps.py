@@ -15,6 +15,7 @@ from multicast_harness._internal.workflows.procedures.instructions.cluster impor
     with_firewall_stopped,
     with_write_waits,
 )
+from multicast_harness._internal.workflows.procedures.instructions.cluster.guests import uplink_notes
 from multicast_harness._internal.workflows.procedures.instructions.console import with_console_notes
 from multicast_harness._internal.workflows.procedures.instructions.firewalls import firewall_instructions
 from multicast_harness._internal.workflows.procedures.instructions.model import (
@@ -31,6 +32,7 @@ from multicast_harness._internal.workflows.procedures.instructions.path_checks i
     member_guards,
     path_checks,
 )
+from multicast_harness._internal.workflows.procedures.instructions.preparation import with_prepared_files
 from multicast_harness._internal.workflows.procedures.instructions.shell import in_subshell
 from multicast_harness._internal.workflows.procedures.instructions.switches import (
     confirmations,
@@ -50,15 +52,20 @@ _GUARD_NOTE = "The step interrupts a link, so continue only if these tests of th
 _UNTESTED = re.compile(
     r"\b(?:pcs cluster node clear|crm_node|corosync-qdevice-net-certutil"
     r"|cman_tool|fence_tool|service (?:cman|rgmanager)|ceph --connect-timeout|ovs-(?:vsctl|appctl)"
-    r"|systemctl [\w -]+ keepalived|scp -rp)\b"
+    r"|systemctl [\w -]+ (?:keepalived|proxmox-firewall)|pvecm help|scp -rp)\b"
 )
 """Matches the generated commands that the runbook benchmark has never run with the real program."""
 
 
-def step_instructions(transition: StepTransition, working: frozenset[str] = frozenset()) -> Instructions:
+def step_instructions(
+    transition: StepTransition,
+    working: frozenset[str] = frozenset(),
+    procedure: Sequence[StepTransition] = (),
+) -> Instructions:
     """Return the commands that perform, check and undo a step.
 
     ``working`` names the nodes that a lab has shown to form one membership with quorum after the step.
+    ``procedure`` contains all steps of the runbook, so that one step can prepare the files of a later step.
     """
     instructions = Instructions()
     for write, part in _split_by_writer(transition):
@@ -67,7 +74,7 @@ def step_instructions(transition: StepTransition, working: frozenset[str] = froz
     instructions = with_firewall_stopped(transition, with_write_waits(instructions))
     instructions = _with_path_tests(transition, instructions)
 
-    commands = _merged(instructions.commands)
+    commands = _merged(with_prepared_files(instructions.commands, transition, procedure or [transition]))
     undo = _merged([*instructions.undo, *_recovery_wait(transition)])
     checks = _merged(
         [*instructions.checks, *_cluster_checks(transition, working), *confirmations(transition)]
@@ -75,6 +82,9 @@ def step_instructions(transition: StepTransition, working: frozenset[str] = froz
 
     before, after = transition.before, transition.after
     partial_states = list(_partial_states(transition))
+    if commands:
+        notes = (*uplink_notes(transition, partial_states), *commands[0].notes)
+        commands[0] = replace(commands[0], notes=notes)
     commands_with_notes = with_console_notes(commands, before, later=[*partial_states, after])
     undo_with_notes = with_console_notes(undo, after, later=[*partial_states, before])
     return replace(

@@ -4,11 +4,11 @@ from multicast_harness._internal.workflows.procedures.instructions.cluster.check
     health_blocks,
     health_checks,
 )
-from multicast_harness._internal.workflows.procedures.instructions.cluster.shared_file import with_write_waits
-from multicast_harness._internal.workflows.procedures.instructions.cluster.writer import (
-    cluster_instructions,
+from multicast_harness._internal.workflows.procedures.instructions.cluster.firewall_service import (
     with_firewall_stopped,
 )
+from multicast_harness._internal.workflows.procedures.instructions.cluster.shared_file import with_write_waits
+from multicast_harness._internal.workflows.procedures.instructions.cluster.writer import cluster_instructions
 
 __all__ = [
     "cluster_instructions",

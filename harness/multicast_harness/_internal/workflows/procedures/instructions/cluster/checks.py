@@ -76,13 +76,13 @@ def health_blocks(
     assessment = assessment_of(state)
     link_conditions = _link_conditions(assessment)
     blocks = []
-    for votes_condition, nodes in _nodes_by_votes_condition(assessment, working).items():
+    for votes_condition, nodes in nodes_by_votes_condition(assessment, working).items():
         in_site_order = sorted(nodes, key=state.setting.nodes.index)
         blocks.append(await_block(in_site_order, [votes_condition, *link_conditions], limit_s))
     return blocks
 
 
-def _nodes_by_votes_condition(assessment: Assessment, working: frozenset[str]) -> dict[str, list[str]]:
+def nodes_by_votes_condition(assessment: Assessment, working: frozenset[str]) -> dict[str, list[str]]:
     """Group the running nodes by the quorum and the votes that they must report."""
     state, worst = assessment.state, assessment.membership
     if working > worst.quorate:  # The lab has shown a better state than the model predicts.

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from itertools import chain
 
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.needs.state import SiteState, cluster_nodes
+from multicast_harness._internal.workflows.needs.switching import outer_tag
 from multicast_harness._internal.workflows.procedures.instructions.files import quote
 from multicast_harness._internal.workflows.procedures.instructions.model import ONLY_WAITS, CommandBlock
+from multicast_harness._internal.workflows.procedures.ordering.steps import StepTransition
+from multicast_harness._internal.workflows.procedures.ordering.transients import list_phases
 
 _AFTER_REBOOT = (
     "Under the default shutdown policy, HA guests are frozen and start again on the same node. Other guests "
@@ -17,6 +21,7 @@ _AFTER_POWER_OFF = (
     "Under the default shutdown policy, HA guests start on another node after about two minutes. Other "
     "guests stay down."
 )
+_MIGRATE = "so first migrate those that must stay reachable."
 _WITHOUT_HA = "The HA services are stopped, so no HA guest starts again until they run."
 
 
@@ -56,3 +61,45 @@ def shutdown_note(state: SiteState, nodes: Sequence[str], *, restarts: bool) -> 
     if not state.is_armed:
         afterwards = _WITHOUT_HA
     return f"This stops {subject}, so first migrate those that must keep running. {afterwards}"
+
+
+def uplink_notes(transition: StepTransition, partial_states: Sequence[SiteState]) -> Iterator[str]:
+    """Yield warnings about the bridges that lose their uplink in a step, or between its commands."""
+    before = transition.before
+    if not before.setting.is_proxmox:
+        return
+    cut_off = _bridges_losing_uplink(before, [*partial_states, transition.after])
+    if cut_off:
+        yield f"This cuts off the guests on {join_names(cut_off)}, {_MIGRATE}"
+    passing_states = [phase.state for phase in list_phases(transition)]
+    interrupted = [name for name in _bridges_losing_uplink(before, passing_states) if name not in cut_off]
+    if interrupted:
+        yield f"This temporarily disconnects the guests on {join_names(interrupted)}, {_MIGRATE}"
+
+
+def _bridges_losing_uplink(before: SiteState, later: Sequence[SiteState]) -> list[str]:
+    was_connected = _bridge_connections(before)
+    titles: dict[str, None] = {}
+    for state in later:
+        for (title, tag), is_connected in _bridge_connections(state).items():
+            if was_connected.get((title, tag)) and not is_connected:
+                titles[title] = None
+    return list(titles)
+
+
+def _bridge_connections(state: SiteState) -> dict[tuple[str, int | None], bool]:
+    """Return whether a switch port accepts the frames of each bridge, by the bridge's title and the VLAN tag.
+
+    The input does not show the VLANs of the guests, so the VLANs of the node's addresses stand in for them.
+    """
+    connections: dict[tuple[str, int | None], bool] = {}
+    for node, host in state.powered_hosts.items():
+        for path in chain.from_iterable(host.exits.values()):
+            tag = outer_tag(path)
+            carriers = state.switching.carriers(node, path.uplink)
+            is_connected = any(port.vlan(tag) is not None for _card, port in carriers)
+            for layer in path.layers:
+                if layer in host.device.bridges:
+                    key = f"{layer} of {node}", tag
+                    connections[key] = is_connected or connections.get(key, False)
+    return connections

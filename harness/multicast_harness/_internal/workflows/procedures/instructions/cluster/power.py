@@ -17,6 +17,7 @@ from multicast_harness._internal.workflows.procedures.instructions.model import 
     CommandKind,
     Outline,
 )
+from multicast_harness._internal.workflows.procedures.instructions.networks import NO_PENDING_CHANGES
 
 _BOOT_ID = "/proc/sys/kernel/random/boot_id"
 _EARLIER_BOOT_ID = "/var/lib/mcast-boot-id"
@@ -39,7 +40,8 @@ def _shutdown_blocks(state: SiteState, nodes: Sequence[str], *, restarts: bool) 
         command = f"systemctl {command}"
     blocks = services.shutdown_blocks(state, nodes, command)
     if restarts:
-        lines = (f"cat {_BOOT_ID} > {_EARLIER_BOOT_ID}", command)
+        guard = NO_PENDING_CHANGES if state.setting.is_proxmox else ()
+        lines = (*guard, f"cat {_BOOT_ID} > {_EARLIER_BOOT_ID}", command)
         blocks[-1] = replace(blocks[-1], lines=lines, outline=Outline(after=(command,)))
     if state.setting.is_proxmox:
         note = guests.shutdown_note(state, nodes, restarts=restarts)

@@ -9,6 +9,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.scenario.cluster_config.editing import file_text, with_version
+from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
 from multicast_harness._internal.site.cluster import ClusterConfig, Program
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.needs.reloading import reloaded
@@ -16,6 +17,7 @@ from multicast_harness._internal.workflows.needs.state import (
     SiteState,
     cluster_nodes,
     is_same_config,
+    parse_address,
 )
 from multicast_harness._internal.workflows.procedures.instructions import files
 from multicast_harness._internal.workflows.procedures.instructions.cluster import (
@@ -41,6 +43,8 @@ from multicast_harness._internal.workflows.procedures.ordering.steps import Step
 _MOUNT_POINT = "/etc/pve/"
 _IS_WRITABLE = "true 2>/dev/null >/etc/pve/mcast-write-test && rm -f /etc/pve/mcast-write-test"
 """Only a write shows the state, because "test -w" always succeeds for root."""
+_USE_SSH_IF_KNOWN = "$(pvecm help add 2>&1 | grep -q use_ssh && echo --use_ssh)"
+"""Proxmox VE 4 and 5 both have corosync 2. Before pve-cluster 5.0-23, pvecm always joins over SSH."""
 
 
 def with_write_waits(instructions: Instructions) -> Instructions:
@@ -196,8 +200,15 @@ def _tool_lines(edits: proxmox.ToolEdits, old: ClusterConfig, new: ClusterConfig
     if edits.adds_device and new.quorum.device is not None:
         # pvecm rejects a quorum device for an odd number of nodes, unless it is forced.
         option = " --force" if len(new.nodes) % 2 else ""
-        lines.append(f"pvecm qdevice setup {quote(new.quorum.device.host)}{option}")
+        lines.append(f"pvecm qdevice setup {_address_word(new.quorum.device.host)}{option}")
     return lines
+
+
+def _address_word(host: str) -> str:
+    """Return a shell word for the IP address of a host, because ``pvecm qdevice setup`` rejects a name."""
+    if parse_address(host) is not None:
+        return quote(host)
+    return f"\"$(getent ahosts {quote(host)} | awk 'NR == 1 {{ print $1 }}')\""
 
 
 def _with_server_note(block: CommandBlock, edits: proxmox.ToolEdits, config: ClusterConfig) -> CommandBlock:
@@ -246,8 +257,8 @@ def join_blocks(transition: StepTransition, node: str) -> list[CommandBlock]:
     """Return the blocks that make a listed node join. Over SSH, pvecm accepts a node that is listed."""
     before, config = transition.before, transition.after.shared_config
     member = proxmox.writing_node(before)
-    words = ["pvecm", "add", local_files.login_address(before, member), *_join_options(config, node)]
-    command = " ".join(quote(word) for word in words)
+    address = quote(local_files.login_address(before, member))
+    command = " ".join(["pvecm add", address, *_join_options(config, node)])
     note = f"{node} must have no guests. The command asks for the root password of {member}."
     join = CommandBlock(devices=(node,), lines=(command,), notes=(note,))
 
@@ -263,13 +274,15 @@ def join_blocks(transition: StepTransition, node: str) -> list[CommandBlock]:
 
 
 def _join_options(config: ClusterConfig, node: str) -> list[str]:
-    """Return the options of ``pvecm add`` that give a node the ID and the addresses of its entry."""
+    """Return the quoted options of ``pvecm add`` that give a node the ID and the addresses of its entry."""
     if config.program is Program.CMAN:
         return ["--force"]
     entry = cluster_nodes(config)[node]
-    options = ["--use_ssh"]
+    has_links = config.major_version >= CURRENT_VERSION
+    options = ["--use_ssh" if has_links else _USE_SSH_IF_KNOWN]
     if entry.node_id:
         options += ["--nodeid", str(entry.node_id)]
     for link_number, address in entry.addresses:
-        options += [f"--link{link_number}", address]
+        option = f"--link{link_number}" if has_links else f"--ring{link_number}_addr"
+        options += [option, quote(address)]
     return options

@@ -235,20 +235,3 @@ def _started_checks(
         conditions += services.started_conditions(part.after)
         checks.append(await_block([node], conditions))
     return tuple(checks)
-
-
-def with_firewall_stopped(transition: StepTransition, instructions: Instructions) -> Instructions:
-    """Stop the firewall of Proxmox VE around a step's commands, if /etc/pve is read-only because of it."""
-    nodes = transition.unfiltered
-    if not nodes:
-        return instructions
-    note = "The firewall keeps /etc/pve read-only. These nodes have no firewall until the end of the step."
-    stop = CommandBlock(devices=nodes, lines=("pve-firewall stop",), notes=(note,))
-    start = CommandBlock(devices=nodes, lines=("pve-firewall start",))
-    without_firewall = replace(transition.before, unfiltered=frozenset(nodes), previous=transition.before)
-    return replace(
-        instructions,
-        commands=(stop, *health_blocks(without_firewall), *instructions.commands, start),
-        checks=(*instructions.checks, await_block(nodes, ["pve-firewall status | grep -q running"])),
-        undo=(stop, *instructions.undo, start),
-    )
