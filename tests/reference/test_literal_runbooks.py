@@ -90,9 +90,17 @@ def test_pasted_runbook_leads_to_the_new_state_and_back(rollout, programs, tmp_p
 
 
 def test_prepared_script_creates_a_bond_after_the_switch_has_cut_off_the_host(tmp_path):
-    rollout = ROLLOUTS["catalyst-lacp-bond"]
-    steps = ["stop corosync on pve1", "apply cat1 for pve1", "apply pve1", "start corosync on pve1"]
-    steps += ["apply pve2", "apply cat1 for pve2", "apply pve3", "apply cat1"]
+    bond = "auto bond0\niface bond0 inet manual\n\tbond-slaves eno1 eno2\n\tbond-mode 802.3ad\n\tbond-miimon 100\n"
+    trunk = " switchport trunk allowed vlan 10,100\n switchport mode trunk\n spanning-tree portfast trunk\n"
+    edits = (
+        insert_after("cat1.cfg", "pve1 eno1\n", " channel-group 1 mode active\n"),
+        replace("cat1.cfg", "pve1 eno2\n shutdown\n", f"pve1 eno2\n{trunk} channel-group 1 mode active\n"),
+        insert_before("cat1.cfg", "interface GigabitEthernet1/0/1\n", f"interface Port-channel1\n{trunk}!\n"),
+        replace("pve1/etc/network/interfaces", "bridge-ports eno1", "bridge-ports bond0"),
+        insert_before("pve1/etc/network/interfaces", "auto vmbr0\n", bond),
+    )
+    rollout = Rollout(layouts.CATALYST, "bond-at-the-console", new=edits)
+    steps = ["stop corosync on pve1", "apply cat1", "apply pve1", "start corosync on pve1"]
     (tmp_path / "steps").write_text("\n".join(steps))
     runbook = predict_runbook(rollout, tmp_path, tmp_path / "steps")
     assert [len(block["lines"]) for block in runbook["steps"][2]["commands"]] == [1]
