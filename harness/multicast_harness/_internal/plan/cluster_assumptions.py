@@ -36,6 +36,10 @@ _MULTICAST_LOST = (
     "corosync detects multicast loss after a number of token rotations, so the time of the split depends on "
     "the real cluster's message rate and on the speed of its hosts"
 )
+_SHARED_SOCKET = (
+    'the cluster "{other}" has the same group and port, and its messages are assumed to be discarded; '
+    "this needs separate keys, which corosync 3 cannot use with the udp transport"
+)
 _VERSION_RACE = (
     "a node with an older config_version is assumed to exit in the first ring that it shares; with udp and "
     "udpu, a race at start-up can delay the comparison until the next ring"
@@ -142,6 +146,16 @@ def cluster_assumptions(variant: LoadedVariant, plan: Plan, name: str) -> Iterat
     if tool.transport.needs_multicast:
         lost = common.at_key("transport", _MULTICAST_LOST, AssumptionCode.LOSS_DETECTION)
         yield _when(AssumptionCondition.MULTICAST_LOST, lost, tool)
+        yield from _shared_socket(common, tool, plan)
+
+
+def _shared_socket(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[_Found]:
+    """Yield an assumption if another cluster sends to the same group and port."""
+    for other in plan.tools:
+        if other is tool or not isinstance(other, PlanCorosync) or not other.transport.needs_multicast:
+            continue
+        if (other.group, other.port) == (tool.group, tool.port):
+            yield _unless_installed(source.at_key("port", _SHARED_SOCKET.format(other=other.name)), tool)
 
 
 def short_consensus(token_s: float, consensus_s: float | None, node_count: int) -> str:
@@ -260,13 +274,15 @@ def _addresses(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[Assu
     scenario specifies. This is reported unless the scenario specifies no addresses and no node is multihomed.
     """
     addresses = source.audit.addresses
-    wrong_version = f"ipv{6 if tool.version == 4 else 4}"
-    if source.value("ip_version") == wrong_version or (
-        tool.version == 4 and any(":" in address.value for address in addresses)
+    other_version = 6 if tool.version == 4 else 4
+    planned = {link.number for link in tool.knet.links}
+    links = [address for number, address in source.audit.links.items() if number in planned]
+    literals = filter(None, (literal_address(address.value) for address in (*addresses, *links)))
+    if source.value("ip_version") == f"ipv{other_version}" or any(
+        found.version != tool.version for found in literals
     ):
-        yield source.at_key(
-            "ip_version", f"the cluster runs over IPv{tool.version}, as the scenario specifies"
-        )
+        reason = f"all links run over IPv{tool.version}, but the configuration uses IPv{other_version}"
+        yield source.at_key("ip_version", reason)
     interfaces = Counter(host.owner for host in plan.hosts)
     hosts = [plan.host(name) for name in tool.endpoints(tool.knet.links[0])]
     if (link := source.written.links.get(0)) is not None and link.on is not None:
@@ -278,7 +294,9 @@ def _addresses(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[Assu
         for setting in (setting for setting, parsed in literal.items() if parsed not in used):
             yield source.at_gap(Gap(line=setting.line, text=quote("address", setting.value), reason=reason))
         return
-    has_addresses = any(node.address for node in source.variant.scenario.network.nodes.values())
+    has_addresses = any(
+        node.address or node.address6 for node in source.variant.scenario.network.nodes.values()
+    )
     if all(interfaces[host.owner] == 1 for host in hosts) and not (has_addresses and literal):
         return
     reason = "the cluster uses the interfaces specified in the scenario, regardless of the configured address"

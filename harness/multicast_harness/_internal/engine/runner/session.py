@@ -142,6 +142,7 @@ def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen:
         hold=request.hold or request.hold_failed,
         allow_host_control=request.allow_host_control,
         real_switch=request.real_switch,
+        stall_log=request.stall_log,
         inspector=None if backend.virtual else request.inspector,
     )
     try:
