@@ -90,7 +90,8 @@ def test_pasted_runbook_leads_to_the_new_state_and_back(rollout, programs, tmp_p
 
 
 def test_prepared_script_creates_a_bond_after_the_switch_has_cut_off_the_host(tmp_path):
-    bond = "auto bond0\niface bond0 inet manual\n\tbond-slaves eno1 eno2\n\tbond-mode 802.3ad\n\tbond-miimon 100\n"
+    bond = "auto bond0\niface bond0 inet manual\n\tbond-slaves eno1 eno2\n"
+    bond += "\tbond-mode 802.3ad\n\tbond-miimon 100\n"
     trunk = " switchport trunk allowed vlan 10,100\n switchport mode trunk\n spanning-tree portfast trunk\n"
     edits = (
         insert_after("cat1.cfg", "pve1 eno1\n", " channel-group 1 mode active\n"),
