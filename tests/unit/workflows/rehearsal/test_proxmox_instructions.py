@@ -182,10 +182,13 @@ def test_name_of_a_quorum_device_is_resolved_for_pvecm(tmp_path):
     old = replace(PROXMOX, nodes=TWO)
     new = replace(old, version=2, quorum="device {\nmodel: net\nvotes: 1\nnet {\nhost: localhost\n}\n}")
     found = last_instructions(parser_for(tmp_path, old, new), "apply corosync.conf")
-    ((node, line),) = commands(found.commands, "pvecm")
+    root = tmp_path / "root"
+    (root / "etc/pve").mkdir(parents=True)
+    (root / "etc/pve/corosync.conf").write_text(old.corosync_conf)
+    blocks = [block for block in found.commands if commands([block], "pvecm")]
 
-    block = replace(found.commands[0], devices=(node,), lines=(line,))
-    assert succeeds([block], node, 'pvecm() { test "$3" = 127.0.0.1 -o "$3" = ::1; }')
+    assert not succeeds(blocks, "n1", "getent() { false; }; pvecm() { :; }", root)
+    assert succeeds(blocks, "n1", 'pvecm() { test "$3" = 127.0.0.1 -o "$3" = ::1; }', root)
 
 
 @pytest.mark.parametrize("step", ["apply n1", "restart n1"])

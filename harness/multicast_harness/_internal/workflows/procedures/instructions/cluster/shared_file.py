@@ -200,15 +200,21 @@ def _tool_lines(edits: proxmox.ToolEdits, old: ClusterConfig, new: ClusterConfig
     if edits.adds_device and new.quorum.device is not None:
         # pvecm rejects a quorum device for an odd number of nodes, unless it is forced.
         option = " --force" if len(new.nodes) % 2 else ""
-        lines.append(f"pvecm qdevice setup {_address_word(new.quorum.device.host)}{option}")
+        host = new.quorum.device.host
+        if parse_address(host) is not None:
+            lines.append(f"pvecm qdevice setup {quote(host)}{option}")
+        else:  # pvecm rejects a name. The lookup comes first, so that its failure changes nothing.
+            lines = [*_lookup_lines(host), *lines, f'pvecm qdevice setup "$address"{option}']
     return lines
 
 
-def _address_word(host: str) -> str:
-    """Return a shell word for the IP address of a host, because ``pvecm qdevice setup`` rejects a name."""
-    if parse_address(host) is not None:
-        return quote(host)
-    return f"\"$(getent ahosts {quote(host)} | awk 'NR == 1 {{ print $1 }}')\""
+def _lookup_lines(host: str) -> list[str]:
+    """Return the commands that store the IP address of a host in ``$address``, or else fail."""
+    message = quote(f"cannot resolve {host}; add it to /etc/hosts")
+    return [
+        f"address=$(getent ahosts {quote(host)} | awk 'NR == 1 {{ print $1 }}')",
+        f'test -n "$address" || {{ echo {message} >&2; false; }}',
+    ]
 
 
 def _with_server_note(block: CommandBlock, edits: proxmox.ToolEdits, config: ClusterConfig) -> CommandBlock:
