@@ -4,7 +4,8 @@ python -m benchmarks.agreement.address_needs [--count 200] [--first 0] [--kernel
 
 The sites are variants of the layout two-links-catalyst. A User Mode Linux kernel builds OLD and NEW with
 iproute2, and each address pings its gateway and its peers with full-size packets. An edit is harmful if a
-ping fails only in NEW. A renumbered address is not blamed for a peer that already failed.
+ping fails only in NEW, or if an address moves to another interface and reaches no peer.
+A renumbered address is not blamed for a peer that already failed.
 
 Each edit is checked without options, and again with every advised --accept-loss and --accept FILE:LINE. That
 second check also has --accept-degraded, unless only the redundant corosync link fails, which that option
@@ -26,7 +27,7 @@ from multicast_harness._internal.engine.kernels import cache
 
 from support.changes.address_edits.edits import Case, generate
 from support.changes.address_edits.kernel import Failure, failed_probes
-from support.changes.address_edits.site import RING
+from support.changes.address_edits.site import NODES, RING
 
 
 class Result(NamedTuple):
@@ -48,11 +49,17 @@ class Result(NamedTuple):
 
 
 def new_failures(case: Case, before: set[Failure], after: set[Failure]) -> set[Failure]:
-    """Return the probes that fail only in NEW."""
+    """Return the probes that fail only in NEW, and those of a moved address that reaches no peer."""
     renumbered = {}
     for key, address in case.old.addresses.items():
         renumbered[str(address.value.ip)] = str(case.new.addresses[key].value.ip)
-    return after - {(renumbered[source], renumbered.get(target, target)) for source, target in before}
+    lost = after - {(renumbered[source], renumbered.get(target, target)) for source, target in before}
+    for key, address in case.old.addresses.items():
+        moved = case.new.addresses[key]
+        failures = {failure for failure in after if failure[0] == str(moved.value.ip)}
+        if moved.interface != address.interface and len(failures) >= len(NODES) - 1:
+            lost |= failures
+    return lost
 
 
 def check(seed: int, case: Case, lost: set[Failure]) -> Result:

@@ -32,11 +32,9 @@ class Gateways:
     def __init__(self, old: Assessment, current: Assessment) -> None:
         self._old, self._current = old, current
         self._old_edges, self._edges = EdgePorts(old.state), EdgePorts(current.state)
-        self.dismissed_ports: set[str] = set()
-        """The lost ports that ``outcomes`` has ruled out as the place of a gateway, by the descriptions."""
 
     def outcomes(self) -> Iterator[tuple[str, Address, ConnectionOutcome]]:
-        """Yield each node with each of its gateways, and with the result."""
+        """Yield each node with each of its gateways, and the result. A healthy result may be a guess."""
         for host in configured_nodes(self._current.state):
             interfaces = _gateway_interfaces(host)
             for gateway in dict.fromkeys(route.gateway for route in host.device.routes):
@@ -67,17 +65,17 @@ class Gateways:
         else:
             outcome = self._reach_new_gateway(entry.segments)
         if outcome.health is Health.HEALTHY:
-            return self._check_subnet(host, interface, gateway)
+            return self._subnet_fault(host, interface, gateway) or outcome
         return replace(outcome, reason=f"{entry.description}, but {outcome.reason}", is_guess=entry.is_guess)
 
-    def _check_subnet(self, host: Host, interface: str, gateway: Address) -> ConnectionOutcome:
-        """Check that a gateway can reply. ifupdown accepts a gateway outside the subnets of an interface."""
+    def _subnet_fault(self, host: Host, interface: str, gateway: Address) -> ConnectionOutcome | None:
+        """Return why a gateway cannot reply, or None. ifupdown accepts a gateway outside the subnet."""
         addresses = [own.value for own in host.addresses if own.interface == interface]
         is_near = any(gateway in own.network or own.network.num_addresses == 1 for own in addresses)
         old_host = self._old.state.hosts.get(host.name)
         is_tested = old_host is not None and all(old_host.find(own.ip) for own in addresses)
         if is_near or is_tested or gateway.is_link_local:
-            return ConnectionOutcome()
+            return None
         return ConnectionOutcome(Health.BROKEN, f"{interface} of {host.name} is not in the gateway's subnet")
 
     def _reach_owner(
@@ -118,11 +116,14 @@ class Gateways:
         unreachable = [edge for edge in edges if domain.isdisjoint(edge.segments(state))]
         lost = [edge for edge in candidates if edge in unreachable]
         if not lost:
-            self.dismissed_ports.update(edge.port.title for edge in unreachable)
-            return ConnectionOutcome()
+            # Only the descriptions show that the gateway is not behind any other lost port.
+            return ConnectionOutcome(is_guess=bool(unreachable))
         problem = f"does not reach the devices behind {lost[0].port.title}"
         # The gateway may move together with a port that the change adds to the domain.
         upstream = self._edges.upstream(self._edges.reached_from(segments))
+        if not domain.isdisjoint(old_domain):  # The node stays in its VLAN, so the gateway keeps its tag.
+            lost_ports = {edge.port.key for edge in lost}
+            upstream = [edge for edge in upstream if edge.port.key not in lost_ports]
         has_new_port = any(not edge.segments(self._old.state) for edge in upstream)
         if has_new_port or len(lost) < len(candidates):
             remedy = "" if described or has_new_port else _DESCRIBE_PORT

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.needs.assessment import Assessment
+from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.needs.end_state.gateways import Gateways
 from multicast_harness._internal.workflows.needs.end_state.subnets import configured_nodes
 from multicast_harness._internal.workflows.needs.state import SiteState
@@ -15,11 +16,12 @@ from multicast_harness._internal.workflows.needs.switching import AccessList
 
 def address_assumptions(old: Assessment, new: Assessment, source: str) -> Iterator[Assumption]:
     """Yield the limits that concern a change. ``source`` is the name of corosync.conf."""
-    gateways = Gateways(old, new)
-    has_gateways = bool(list(gateways.outcomes()))
-    if has_gateways and gateways.dismissed_ports:
-        ports = join_names(sorted(gateways.dismissed_ports))
-        reason = f"no gateway is assumed to be behind {ports}, because another port is described as an uplink"
+    guessed = set()
+    for _, gateway, outcome in Gateways(old, new).outcomes():
+        if outcome.health is Health.HEALTHY and outcome.is_guess:
+            guessed.add(str(gateway))
+    for address in sorted(guessed):
+        reason = f"the gateway {address} is assumed to be behind a described uplink, and not a lost port"
         yield AssumptionCode.NETWORK_PLACEMENT.assumption(file=source, reason=reason)
     if nodes := list(_newly_filtered_nodes(old.state, new.state)):
         reason = (

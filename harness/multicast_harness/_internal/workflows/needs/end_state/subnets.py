@@ -6,6 +6,7 @@ The services that use an address are unknown, so firewalls are not evaluated.
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import cached_property
 from itertools import permutations
 from typing import NamedTuple
 
@@ -82,7 +83,10 @@ class Subnets:
         # An address that moves to another interface must work there, even if it did not work in OLD.
         entry = self._tracer.entrance(host, address.interface)
         yield AddressResult(f"port of {address.interface}", entry.failure, is_link)
-        for connection, outcome in self._peer_outcomes(host, address).items():
+        peers = self._peer_outcomes(host, address)
+        if peers and all(outcome.health is Health.BROKEN for outcome in peers.values()):
+            yield AddressResult(f"any peer of {address.interface}", next(iter(peers.values())), is_link)
+        for connection, outcome in peers.items():
             is_between_nodes = is_link and connection.receiver in self._state.running
             subject = str(connection.destination)
             yield AddressResult(subject, outcome, is_between_nodes)
@@ -92,10 +96,29 @@ class Subnets:
 
     def _peer_outcomes(self, host: Host, address: OwnAddress) -> dict[Connection, ConnectionOutcome]:
         """Trace the connections of an address. A new address is not blamed for a peer's existing fault."""
-        outcomes = {each: self._tracer.reach(each) for each in self.connections(host, address)}
+        outcomes = {each: self._reach(each) for each in self.connections(host, address)}
         if self._old.state is self._state:
             return outcomes
         return {each: outcome for each, outcome in outcomes.items() if not self._is_excused(each, outcome)}
+
+    def _reach(self, connection: Connection) -> ConnectionOutcome:
+        """Trace a connection. A peer must not depend on an unknown router because of its prefix length."""
+        outcome = self._tracer.reach(connection)
+        if outcome.health is not Health.UNKNOWN:
+            return outcome
+        ends = [
+            own.value
+            for _, own in self._addresses
+            if own.value.ip in {connection.source, connection.destination}
+        ]
+        for own, other in permutations(ends, 2):
+            if other.ip not in own.network and own.network.num_addresses > 1:
+                return ConnectionOutcome(Health.BROKEN, f"the subnet of {own} excludes its peer {other}")
+        return outcome
+
+    @cached_property
+    def _before(self) -> Subnets:
+        return Subnets(self._old, self._old)
 
     def _is_excused(self, connection: Connection, outcome: ConnectionOutcome) -> bool:
         """Return whether one end is new and works with another peer, and the other end was as bad in OLD."""
@@ -103,7 +126,7 @@ class Subnets:
             return False
         assert connection.source is not None
         ends = (connection.sender, connection.source), (connection.receiver, connection.destination)
-        before = Subnets(self._old, self._old)
+        before = self._before
         for new_end, old_end in permutations(ends):
             old_ranks = before._ranks(*old_end)
             was_faulty = bool(old_ranks) and min(old_ranks) >= outcome.health.rank
@@ -116,7 +139,7 @@ class Subnets:
         host = self._state.hosts.get(name)
         if host is None or (address := host.find(ip)) is None:
             return []
-        return [self._tracer.reach(each).health.rank for each in self.connections(host, address)]
+        return [self._reach(each).health.rank for each in self.connections(host, address)]
 
     def _reach_switches(self, host: Host, address: OwnAddress) -> ConnectionOutcome:
         """Require that an address reaches one of the switches that have an address in its subnet."""
