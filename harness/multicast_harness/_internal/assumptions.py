@@ -77,6 +77,7 @@ class AssumptionCode(StrEnum):
     FIREWALL_RULE = "firewall-rule", AssumptionKind.NOT_MODELLED
     CLUSTER_SETTING = "cluster-setting", AssumptionKind.NOT_MODELLED
     CLUSTER_MISMATCH = "cluster-mismatch", AssumptionKind.NOT_MODELLED
+    IMAGE = "image", AssumptionKind.NOT_MODELLED
     FENCING_TIMEOUT = "fencing-timeout", AssumptionKind.NOT_MODELLED
     SETTING_DROPPED = "setting-dropped", AssumptionKind.NOT_MODELLED
     NOT_UPDATED = "not-updated", AssumptionKind.NOT_MODELLED
@@ -119,6 +120,7 @@ class AssumptionCode(StrEnum):
     MLAG_PEER_LINK = "mlag-peer-link", AssumptionKind.STAND_IN
     SILENT_LINK = "silent-link", AssumptionKind.STAND_IN
     FIX_SIDE_EFFECT = "fix-side-effect", AssumptionKind.STAND_IN
+    COROSYNC_VERSION = "corosync-version", AssumptionKind.STAND_IN
     REPLICA_STAND_IN = "replica-stand-in", AssumptionKind.STAND_IN
     REPLICA_INCOMPLETE = "replica-incomplete", AssumptionKind.STAND_IN
     REAL_SWITCH_CARRIER = "real-switch-carrier", AssumptionKind.STAND_IN
@@ -164,6 +166,7 @@ class AssumptionCode(StrEnum):
     CONNECTION_TRACKING = "connection-tracking", AssumptionKind.GUESS
     TRANSPORT = "transport", AssumptionKind.GUESS
     CLUSTER_DEFAULT = "cluster-default", AssumptionKind.GUESS
+    IMAGE_TAG = "image-tag", AssumptionKind.GUESS
     FENCING_POLICY = "fencing-policy", AssumptionKind.GUESS
     PREDICTED_FAILURE = "predicted-failure", AssumptionKind.GUESS
 
@@ -316,6 +319,7 @@ _PER_DEVICE = frozenset(
 _DECISIVE = frozenset(
     {
         AssumptionCode.CLUSTER_VLAN,
+        AssumptionCode.COROSYNC_VERSION,
         AssumptionCode.FILE_NOT_READ,
         AssumptionCode.MULTICAST_LINE_NOT_PARSED,
         AssumptionCode.MULTICAST_SETTING,
@@ -325,7 +329,7 @@ _DECISIVE = frozenset(
         AssumptionCode.SWITCH_LINK,
     }
 )
-"""The codes that put the whole simulated network or its multicast settings in doubt."""
+"""The codes that put the whole simulated network, its corosync or its multicast settings in doubt."""
 
 
 def ranked_groups(assumptions: Iterable[Assumption], limit: int = MAX_SHOWN) -> list[list[Assumption]]:
