@@ -10,6 +10,7 @@ MULTICAST_WORKS, MULTICAST_LOST = "works", "lost"
 MULTICAST_STATES = (MULTICAST_WORKS, MULTICAST_LOST)
 FLAGS = {
     "platform": "--platform",
+    "network_tool": "--network-tool",
     "vlan": "--vlan",
     "profile": "--profile",
     "fencing": "--fencing",
@@ -55,6 +56,7 @@ class SiteOptions:
     """
 
     platform: str = ""
+    network_tool: str = ""
     vlan: int | None = None
     profile: tuple[str, ...] = ()
     fencing: str | None = None

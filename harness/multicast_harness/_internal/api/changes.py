@@ -61,6 +61,7 @@ def check_change(  # noqa: PLR0913  one parameter for each option
     alternatives: int = 0,
     profile: Sequence[FilePath] | FilePath = (),
     platform: str = "",
+    network_tool: str = "",
     executor: Batch | None = None,
     on_progress: Callable[[str], None] = lambda _: None,
     on_inputs: Callable[[Sequence[Path]], None] = lambda _: None,
@@ -77,8 +78,10 @@ def check_change(  # noqa: PLR0913  one parameter for each option
     changes to collected hosts. ``alternatives`` is the maximum number of combinations of unverified vendor
     defaults to simulate.
 
-    ``platform``, ``profile``, ``fencing``, ``flows`` and ``ignore_needs`` are site options, which default to
-    those of a written fix. ``vlan`` restricts the check to one VLAN. Otherwise, if the input has a
+    ``platform``, ``network_tool``, ``profile``, ``fencing``, ``flows`` and ``ignore_needs`` are site
+    options, which default to those of a written fix.
+
+    ``vlan`` restricts the check to one VLAN. Otherwise, if the input has a
     corosync.conf, the cluster's needs are evaluated before and after the change. ``accept_degraded`` accepts
     a loss of redundancy. With ``require_healthy``, a fault that the change leaves in place fails too.
     The site option ``multicast`` states that the cluster's multicast "works" today, or is "lost".
@@ -92,6 +95,7 @@ def check_change(  # noqa: PLR0913  one parameter for each option
             raise ArgumentError(parameter, f"{path} does not exist")
     given = parse_site_options(
         platform=platform,
+        network_tool=network_tool,
         profile=profile,
         fencing=fencing,
         flows=flows,

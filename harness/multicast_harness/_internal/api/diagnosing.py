@@ -25,6 +25,7 @@ def diagnose_case(  # noqa: PLR0913  one parameter for each option
     lab: bool = True,
     lab_within_s: float | None = None,
     platform: str = "",
+    network_tool: str = "",
     vlan: int | None = None,
     profile: Iterable[FilePath] | FilePath = (),
     fencing: str | None = None,
@@ -37,8 +38,10 @@ def diagnose_case(  # noqa: PLR0913  one parameter for each option
     """Find the cause of a fault, reproduce it in the model and search for a fix, as ``mcast diagnose`` does.
 
     ``files`` names archives, folders and files. ``flows`` specifies the multicast of an application, or a
-    further need, in the syntax of ``--flow``. ``platform``, ``vlan``, ``profile``, ``fencing`` and
-    ``ignore_needs`` are site options. ``within_s`` limits the processor time for the predictions, and 0 skips
+    further need, in the syntax of ``--flow``. ``platform``, ``network_tool``, ``vlan``, ``profile``,
+    ``fencing`` and ``ignore_needs`` are site options.
+
+    ``within_s`` limits the processor time for the predictions, and 0 skips
     the model. If ``lab`` is true and the model verifies no fix, the site is restored in a replica.
     ``lab_within_s`` limits the experiments on it, by default to 300 s in virtual time and 1,200 s otherwise.
     ``image`` is the source of an image from which the labs run corosync, in the syntax of ``--image``.
@@ -56,6 +59,7 @@ def diagnose_case(  # noqa: PLR0913  one parameter for each option
     groups = tuple(parse_flow(flow) for flow in all_flows if flow not in needs)
     options = parse_site_options(
         platform=platform,
+        network_tool=network_tool,
         vlan=vlan,
         profile=profile,
         fencing=fencing,

@@ -39,6 +39,7 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     step: Sequence[str] = (),
     rollback: bool = False,
     platform: str = "",
+    network_tool: str = "",
     profile: Sequence[FilePath] | FilePath = (),
     fencing: str | None = None,
     flows: Sequence[str] = (),
@@ -83,6 +84,7 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     before, planned = Path(old), None if new is None else Path(new)
     given = parse_site_options(
         platform=platform,
+        network_tool=network_tool,
         profile=profile,
         fencing=fencing,
         flows=flows,

@@ -11,6 +11,7 @@ from multicast_harness._internal.api.site_options import FENCING_POLICIES, platf
 from multicast_harness._internal.cli.shared.value_types import PlatformChoice
 from multicast_harness._internal.image_sources import SYNTAX as IMAGE_SYNTAX
 from multicast_harness._internal.site.flows import SYNTAX
+from multicast_harness._internal.site.network_tools import TOOL_CHOICES
 from multicast_harness._internal.site_options import FLAGS, MULTICAST_STATES
 
 _F = TypeVar("_F", bound=Callable[..., object])
@@ -23,6 +24,10 @@ _SETTINGS: dict[str, dict[str, Any]] = {
     "platform": {
         "type": PlatformChoice(platform_names),
         "help": "Platform of the configurations. Overrides automatic detection.",
+    },
+    "network_tool": {
+        "type": click.Choice(tuple(TOOL_CHOICES)),
+        "help": "The program that applies /etc/network/interfaces. Overrides automatic detection.",
     },
     "vlan": {"type": click.IntRange(1, 4094), "help": "The cluster's VLAN. Overrides automatic detection."},
     "profile": {

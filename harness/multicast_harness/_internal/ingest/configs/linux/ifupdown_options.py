@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness._internal.ingest.configs.linux.bridge_settings import (
@@ -29,6 +29,8 @@ from multicast_harness._internal.ingest.configs.linux.shared_rules import (
     mac_address,
 )
 from multicast_harness._internal.site.devices import Tunnel
+from multicast_harness._internal.site.host_settings.table import BRIDGE_OPTIONS, PORT_OPTIONS
+from multicast_harness._internal.site.network_tools import Tool
 
 _HARMLESS = re.compile(
     r"dns-[\w-]+|gateway|metric|network|broadcast|hostname|client|vendor|leasetime|leasehours|accept-ra|autoconf"
@@ -45,23 +47,10 @@ _DEFAULT_VALUE = re.compile(
     r"|bridge-(?:learning|unicast-flood|broadcast-flood|allow-untagged)=(?:on|yes)"
     r"|bridge-(?:arp-nd-suppress|disable-mac-learning)=(?:off|no|0)"
 )
+_SINGLE_VALUED = re.compile(r"mtu|bond-(?!slaves|ports|arp-ip-target).*|bridge-(?:stp|mcsnoop|mcquerier)")
 _OVS_TYPES = {"OVSBridge": Kind.BRIDGE, "OVSBond": Kind.BOND, "OVSPort": None, "OVSIntPort": None}
 _BRIDGE = {
-    "mcsnoop": "snooping",
-    "mcquerier": "querier",
-    "mcqifaddr": "query_use_ifaddr",
-    "mcrouter": "router",
-    "mclmc": "last_member_count",
-    "mcsqc": "startup_query_count",
-    "mclmi": "last_member_interval",
-    "mcmi": "membership_interval",
-    "mcqpi": "querier_interval",
-    "mcqi": "query_interval",
-    "mcqri": "query_response_interval",
-    "mcsqi": "startup_query_interval",
-    "igmp-version": "igmp_version",
-    "mld-version": "mld_version",
-    "hashmax": "hash_max",
+    **{row.ifupdown: row.keyword for row in BRIDGE_OPTIONS.values() if row.ifupdown},
     "hashel": "hash_elasticity",
     "mcstats": "stats",
 }
@@ -69,7 +58,7 @@ _BRIDGE = {
 
 The option names are listed without the ``bridge-`` prefix. Options that specify times use seconds.
 """
-_PORT = {"portmcrouter": "router", "portmcfl": "fast_leave", "multicast-flood": "flood"}
+_PORT = {row.ifupdown: row.keyword for row in PORT_OPTIONS.values() if row.ifupdown}
 _VXLAN = {
     "vxlan-local-tunnelip": "local",
     "vxlan-remoteip": "remote",
@@ -103,6 +92,7 @@ class Stanza:
     method: str = ""
     ovs_type: str = ""
     metric: str = ""
+    first_values: dict[str, str] = field(default_factory=dict)
 
 
 def can_affect_traffic(key: str) -> bool:
@@ -126,6 +116,8 @@ def parse_option(host: Host, stanza: Stanza, key: str, value: str) -> LineStatus
     name, link = _plain(key), stanza.link
     if stanza.vlan is not None:
         return used_if(name == "bridge-igmp-querier-src" and _querier_source(host, f"{stanza.vlan}={value}"))
+    if _SINGLE_VALUED.fullmatch(name) and stanza.first_values.setdefault(name, value) != value:
+        host.device.tooling.repeated_options.append((link.name, name))
     if name == "metric":
         stanza.metric = value
     if not can_affect_traffic(name) or _DEFAULT_VALUE.fullmatch(f"{name}={value.lower()}"):
@@ -144,6 +136,11 @@ def _other_option(host: Host, link: Link, name: str, value: str) -> LineStatus:
         return host.decision.matters_on_change("link negotiation is not modelled")
     if name.startswith("bridge-"):
         return _bridge_option(host, link, name.removeprefix("bridge-"), value)
+    if name == "bond-primary-reselect" and value in {"1", "2"}:
+        host.decision.doubt_if(
+            lambda: host.device.tooling.candidates != (Tool.IFUPDOWN,),
+            "ifupdown2 ignores a number here; use better or failure",
+        )
     if name.startswith("bond-"):
         fate = bond_option(link, name.removeprefix("bond-"), value)
         if fate is LineStatus.USED:

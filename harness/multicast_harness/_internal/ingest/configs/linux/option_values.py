@@ -12,8 +12,8 @@ from collections.abc import Callable, Iterator
 from ipaddress import ip_address
 from itertools import pairwise
 
-from multicast_harness._internal.ingest.configs.linux.bonds import HASH_POLICIES
 from multicast_harness._internal.ingest.configs.linux.bridge_settings import parse_boolean
+from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
 
 _Check = Callable[[str], object]
 _MAX_U32 = (1 << 32) - 1
@@ -52,12 +52,19 @@ def _is_next_hop(value: str) -> bool:
         return False
 
 
+def _bond_checks() -> Iterator[tuple[str, _Check]]:
+    for key, row in BOND_OPTIONS.items():
+        if row.choices or row.maximum:
+            spellings = "|".join(filter(None, (key, row.networkd, row.netplan)))
+            yield (
+                re.sub(r"[-_]", "", spellings.lower()),
+                _number(row.maximum or len(row.choices) - 1, *row.choices),
+            )
+
+
 _CHECKS: dict[str, _Check] = {
     # Bonds
-    r"(?:xmit|transmit)hashpolicy": _number(len(HASH_POLICIES) - 1, *HASH_POLICIES),
-    r"lacp(?:transmit)?rate": _number(1, "slow", "fast"),
-    r"primaryreselect(?:policy)?": _number(2, "always", "better", "failure"),
-    r"numgratarp|numunsolna|gratuiti?ousarp": _number(255),
+    **dict(_bond_checks()),
     r"ad(?:actor)?sys(?:tem)?prio(?:rity)?": _number(65535),
     r"(?:up|down|peernotif|forward)delay|lpinterval|learnpacketinterval": _pattern(_TIME),
     # Bridges

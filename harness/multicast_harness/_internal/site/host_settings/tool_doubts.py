@@ -1,0 +1,122 @@
+"""Find the settings of a host whose result depends on an unknown tool, or that a tool may fail to apply."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import NamedTuple
+
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.site.devices import Device, Port, Settings, Value
+from multicast_harness._internal.site.host_settings.defaults import bond_mode, effective_bond_options
+from multicast_harness._internal.site.host_settings.mtus import MtuResolver
+from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
+from multicast_harness._internal.site.network_tools import Tool, format_tools
+
+
+class ToolDoubt(NamedTuple):
+    """A doubt about one setting. The user can resolve the code ``NETWORK_TOOL`` by naming the tool."""
+
+    interface: str
+    setting: str
+    reason: str
+    code: AssumptionCode = AssumptionCode.HOST_SETTING
+
+
+def tool_doubts(device: Device) -> Iterator[ToolDoubt]:
+    """Yield the settings on which the possible tools disagree, and those with an unpredictable result."""
+    tools = device.tooling.candidates
+    resolvers = {tool: MtuResolver(device, tool) for tool in tools}
+    for name, interface in device.network.interfaces.items():
+        disagreements = list(_disagreement(name, "mtu", {tool: resolvers[tool].mtu(name) for tool in tools}))
+        yield from disagreements
+        reason = max((resolver.why_uncertain(interface) for resolver in resolvers.values()), default="")
+        if reason and not disagreements:
+            yield ToolDoubt(name, "mtu", reason, AssumptionCode.HOST_MTU)
+    for bond in _linux_bonds(device):
+        yield from _bond_doubts(bond, tools)
+    for name, option in device.tooling.repeated_options:
+        reason = f"{name} sets {option} twice, and {format_tools(tools)} may not use the last value"
+        yield ToolDoubt(name, option, reason)
+    if Tool.IFUPDOWN in tools:
+        yield from _late_bonds(device)
+        for name, option in device.tooling.ifupdown2_options:
+            effects = {tool: "ignored" if tool is Tool.IFUPDOWN else "applied" for tool in tools}
+            yield from _disagreement(name, option, effects)
+
+
+def ignored_options(device: Device) -> Iterator[ToolDoubt]:
+    """Yield the bond options that would have an effect, but that none of the possible tools applies."""
+    tools = device.tooling.candidates
+    for bond in _linux_bonds(device):
+        for key, value in effective_bond_options(bond, ()).items():
+            if key in BOND_OPTIONS and BOND_OPTIONS[key].is_ignored(tools, bond_mode(bond)):
+                reason = (
+                    f"{key} {value} has no effect on {bond.name}, because {format_tools(tools)} ignores it"
+                )
+                yield ToolDoubt(bond.name, key, reason)
+
+
+def _linux_bonds(device: Device) -> list[Port]:
+    interfaces = device.network.interfaces
+    return [
+        bond for name, bond in device.lags.items() if name in interfaces and not interfaces[name].is_ovs_bond
+    ]
+
+
+def _late_bonds(device: Device) -> Iterator[ToolDoubt]:
+    """Yield the bonds that ifupdown, which follows the ``auto`` lines, creates too late or never."""
+    bonds = {bond.name for bond in _linux_bonds(device)}
+    for name in device.start_classes:
+        interface = device.network.interfaces.get(name)
+        if interface is None:
+            continue
+        bonds -= {name, interface.master}  # A member with bond-master starts its bond.
+        for lower in device.network.lower(interface):
+            if lower.name in bonds:
+                reason = (
+                    f"ifupdown needs an auto line for {lower.name} before that of {name}, unlike ifupdown2"
+                )
+                yield ToolDoubt(lower.name, "auto", reason)
+
+
+def _bond_doubts(bond: Port, tools: tuple[Tool, ...]) -> Iterator[ToolDoubt]:
+    has_both_monitors = bond.settings.get("miimon") and "arp_interval" in bond.settings
+    # ifupdown2 3.9 discards miimon even in the modes in which it ignores the ARP monitor.
+    if has_both_monitors and tools != (Tool.IFUPDOWN2_3_0,):
+        reason = f"{bond.name} sets both miimon and arp_interval, and may run neither monitor; remove one"
+        yield ToolDoubt(bond.name, "arp_interval", reason, AssumptionCode.ARP_MONITOR)
+    effective = {tool: effective_bond_options(bond, (tool,)) for tool in tools}
+    for key, row in BOND_OPTIONS.items():
+        value = bond.settings.get(key)
+        if value is None or (key, value) == ("min_links", 1):  # A bond always needs one link.
+            continue
+        results = {tool: effective[tool].get(key, row.default or "empty") for tool in tools}
+        yield from _disagreement(bond.name, key, results)
+        for tool in tools:
+            if str(value) != row.default and (problem := _problem(tool, key, value, effective[tool])):
+                yield ToolDoubt(bond.name, key, f"{format_tools(tools)} {problem}")
+                break
+
+
+def _problem(tool: Tool, key: str, value: Value, effective: Settings) -> str:
+    """Return the way in which a tool may fail to apply a bond option, or an empty string."""
+    row = BOND_OPTIONS[key]
+    is_new_value = key in effective and str(value) in row.unsupported_values.get(tool, ())
+    if tool in row.uncompared or is_new_value:
+        return f"may not support {key} {value}"
+    lacks_target = key == "arp_interval" and "arp_ip_target" not in effective
+    if tool in row.strict_tools and (key not in effective or lacks_target):
+        return f"may not set up the bond correctly, because {key} does not suit its mode or link monitor"
+    return ""
+
+
+def _disagreement(interface: str, setting: str, values: Mapping[Tool, object]) -> Iterator[ToolDoubt]:
+    groups: dict[object, tuple[Tool, ...]] = {}
+    for tool, value in values.items():
+        groups[value] = (*groups.get(value, ()), tool)
+    if len(groups) > 1:
+        results = ", but ".join(f"{value} with {format_tools(tools)}" for value, tools in groups.items())
+        reason = (
+            f"the {setting} setting of {interface} is {results}; name the host's tool with --network-tool"
+        )
+        yield ToolDoubt(interface, setting, reason, AssumptionCode.NETWORK_TOOL)
