@@ -77,6 +77,7 @@ class AssumptionCode(StrEnum):
     FIREWALL_RULE = "firewall-rule", AssumptionKind.NOT_MODELLED
     CLUSTER_SETTING = "cluster-setting", AssumptionKind.NOT_MODELLED
     CLUSTER_MISMATCH = "cluster-mismatch", AssumptionKind.NOT_MODELLED
+    IMAGE = "image", AssumptionKind.NOT_MODELLED
     FENCING_TIMEOUT = "fencing-timeout", AssumptionKind.NOT_MODELLED
     SETTING_DROPPED = "setting-dropped", AssumptionKind.NOT_MODELLED
     NOT_UPDATED = "not-updated", AssumptionKind.NOT_MODELLED
@@ -119,6 +120,7 @@ class AssumptionCode(StrEnum):
     MLAG_PEER_LINK = "mlag-peer-link", AssumptionKind.STAND_IN
     SILENT_LINK = "silent-link", AssumptionKind.STAND_IN
     FIX_SIDE_EFFECT = "fix-side-effect", AssumptionKind.STAND_IN
+    COROSYNC_VERSION = "corosync-version", AssumptionKind.STAND_IN
     REPLICA_STAND_IN = "replica-stand-in", AssumptionKind.STAND_IN
     REPLICA_INCOMPLETE = "replica-incomplete", AssumptionKind.STAND_IN
     REAL_SWITCH_CARRIER = "real-switch-carrier", AssumptionKind.STAND_IN
@@ -147,6 +149,8 @@ class AssumptionCode(StrEnum):
     NODE_PLACEMENT = "node-placement", AssumptionKind.GUESS
     NETWORK_PLACEMENT = "network-placement", AssumptionKind.GUESS
     QUORUM_DEVICE_PLACEMENT = "quorum-device-placement", AssumptionKind.GUESS
+    GATEWAY_PLACEMENT = "gateway-placement", AssumptionKind.GUESS
+    NAME_RESOLUTION = "name-resolution", AssumptionKind.GUESS
     SWITCH_LINK = "switch-link", AssumptionKind.GUESS
     LINK_PORTS = "link-ports", AssumptionKind.GUESS
     SUBNET = "subnet", AssumptionKind.GUESS
@@ -163,6 +167,7 @@ class AssumptionCode(StrEnum):
     CONNECTION_TRACKING = "connection-tracking", AssumptionKind.GUESS
     TRANSPORT = "transport", AssumptionKind.GUESS
     CLUSTER_DEFAULT = "cluster-default", AssumptionKind.GUESS
+    IMAGE_TAG = "image-tag", AssumptionKind.GUESS
     FENCING_POLICY = "fencing-policy", AssumptionKind.GUESS
     PREDICTED_FAILURE = "predicted-failure", AssumptionKind.GUESS
 
@@ -315,6 +320,7 @@ _PER_DEVICE = frozenset(
 _DECISIVE = frozenset(
     {
         AssumptionCode.CLUSTER_VLAN,
+        AssumptionCode.COROSYNC_VERSION,
         AssumptionCode.FILE_NOT_READ,
         AssumptionCode.MULTICAST_LINE_NOT_PARSED,
         AssumptionCode.MULTICAST_SETTING,
@@ -324,7 +330,7 @@ _DECISIVE = frozenset(
         AssumptionCode.SWITCH_LINK,
     }
 )
-"""The codes that put the whole simulated network or its multicast settings in doubt."""
+"""The codes that put the whole simulated network, its corosync or its multicast settings in doubt."""
 
 
 def ranked_groups(assumptions: Iterable[Assumption], limit: int = MAX_SHOWN) -> list[list[Assumption]]:

@@ -4,13 +4,21 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterable
+from dataclasses import replace
+from pathlib import Path
 
 from multicast_harness._internal.api.scenarios import FilePath
 from multicast_harness._internal.errors import ArgumentError
+from multicast_harness._internal.image_sources import SourceKind, parse_source
 from multicast_harness._internal.plan.types.fencing import FencingKind
 from multicast_harness._internal.scenario.source import closest
 from multicast_harness._internal.site.host_settings.tools import TOOL_CHOICES
-from multicast_harness._internal.site_options import NO_FENCING, SiteOptions, resolve_platform
+from multicast_harness._internal.site_options import (
+    MULTICAST_STATES,
+    NO_FENCING,
+    SiteOptions,
+    resolve_platform,
+)
 
 FENCING_POLICIES = (*(kind.value for kind in FencingKind), NO_FENCING)
 
@@ -24,8 +32,10 @@ def parse_site_options(
     fencing: str | None = None,
     flows: Iterable[str] | str = (),
     ignore_needs: Iterable[str] | str = (),
+    image: str | None = "",
+    multicast: str | None = None,
 ) -> SiteOptions:
-    """Return the site options. Raises ArgumentError for an unknown platform or fencing policy."""
+    """Return the site options. Raises ArgumentError for an invalid value."""
     platform = platform and resolve_platform(platform, platform_names())
     if platform and platform not in platform_names():
         raise ArgumentError("platform", f"unknown platform {platform!r}{closest(platform, platform_names())}")
@@ -35,6 +45,8 @@ def parse_site_options(
     if fencing is not None and fencing not in FENCING_POLICIES:
         message = f"unknown fencing policy {fencing!r}; use one of {', '.join(FENCING_POLICIES)}"
         raise ArgumentError("fencing", message)
+    if multicast is not None and multicast not in MULTICAST_STATES:
+        raise ArgumentError("multicast", f"unknown state {multicast!r}; use {' or '.join(MULTICAST_STATES)}")
     return SiteOptions(
         platform=platform or "",
         network_tool=network_tool or "",
@@ -43,7 +55,20 @@ def parse_site_options(
         fencing=fencing,
         flows=tuple(as_strings(flows)),
         ignore_needs=tuple(as_strings(ignore_needs)),
+        image=_complete_image(image) if image else "",
+        multicast=multicast,
     )
+
+
+def _complete_image(text: str) -> str:
+    """Return the source of an image with an absolute path, or with the default packages."""
+    try:
+        source = parse_source(text)
+    except ValueError as error:
+        raise ArgumentError("image", str(error)) from error
+    if source.kind is SourceKind.DEBIAN and not source.packages:
+        source = replace(source, packages=("corosync", "corosync-qdevice"))
+    return str(source.resolve(Path()))
 
 
 def platform_names() -> list[str]:

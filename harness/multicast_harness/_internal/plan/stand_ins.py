@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.plan.firewall_assumptions import unloadable_rules
+from multicast_harness._internal.plan.image_tags import tag_assumptions
 from multicast_harness._internal.plan.neighbour_assumptions import neighbour_assumptions
 from multicast_harness._internal.plan.resolve.names import Names
 from multicast_harness._internal.plan.router_assumptions import loose_reverse_paths, router_assumptions
@@ -20,6 +21,7 @@ from multicast_harness._internal.plan.types.model import End, ExpectCluster, Exp
 from multicast_harness._internal.plan.types.tools import PlanTool
 from multicast_harness._internal.plan.vendor_defaults import unverified_defaults
 from multicast_harness._internal.plan.vxlan_assumptions import default_vxlan_ports
+from multicast_harness._internal.plan.workloads.images import image_assumptions
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.bonds import BondMode
 from multicast_harness._internal.scenario.sections.tools import CorosyncUse, DiscoveryUse
@@ -60,11 +62,13 @@ def with_assumptions(
         *written,
         *made,
         *_traffic(variant, plan),
+        *image_assumptions(variant, plan),
         *shared_memberships(variant, plan),
         *raised_source_limits(variant, plan, _evaluated_traffic(plan)),
         *loose_reverse_paths(variant, plan, names),
         *router_assumptions(plan),
         *unloadable_rules(plan),
+        *tag_assumptions(plan),
         *default_vxlan_ports(variant, plan),
         *_bonds(plan),
         *neighbour_assumptions(plan),

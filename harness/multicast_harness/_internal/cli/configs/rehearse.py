@@ -20,6 +20,7 @@ from multicast_harness._internal.cli.configs.change_options import (
 from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.bundled import InputPath
 from multicast_harness._internal.cli.shared.progress import ProgressLine, announce
+from multicast_harness._internal.cli.shared.site_options import site_options
 from multicast_harness._internal.cli.shared.value_types import Duration
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.output import check_output_folder
@@ -34,7 +35,8 @@ _HELP = """Rehearse a rollout in a replica of the site, and find an order in whi
 OLD and NEW are folders or archives with corosync.conf and the files of the nodes and switches. The command
 splits their difference into steps, searches for a safe order, and performs it with the installed corosync
 under load and with fencing armed. If the order is safe, it prints a runbook with the commands, the expected
-interruption, a check and the way back for each step. It never contacts a real device.
+interruption, a check and the way back for each step. If a doubt other than --no-lab remains, only --all
+prints the commands. The command never contacts a real device.
 
 The model's prediction appears first, on standard error. If the lab is unavailable, fails or is interrupted,
 the report contains that prediction.
@@ -91,6 +93,12 @@ Exit codes:
     help="Also rehearse the way back from each step.",
 )
 @change_options
+@site_options("image")
+@click.option(
+    "--allow-programs",
+    is_flag=True,
+    help="Run the image that a written fix specifies, with your permissions.",
+)
 @click.option(
     "--no-lab", is_flag=True, help="Only predict the steps with the model. This never exits with 0."
 )

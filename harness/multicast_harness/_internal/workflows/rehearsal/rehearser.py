@@ -14,6 +14,7 @@ from multicast_harness._internal.analysis.verdicts.host_load import describe_abo
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.errors import HostError, HostRefusedError, RuleRejectedError, ScenarioError
+from multicast_harness._internal.image_sources import ImageSource
 from multicast_harness._internal.site.cluster import Program
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.needs.assessment import NeedResult
@@ -64,6 +65,8 @@ class ProcedureTrial:
     is_rehearsed: bool = False
     is_rollback: bool = False
     error: str = ""
+    lacks_lab: bool = False
+    """Whether the ``error`` is a limit of this host or of the time, and not a problem of the steps."""
     assumptions: tuple[Assumption, ...] = ()
     """The assumptions of the lab, such as unverified defaults of the switches."""
 
@@ -133,10 +136,12 @@ class Rehearser:
         is_virtual: bool,
         accepts_degraded: bool,
         on_progress: Callable[[str], None],
+        image: ImageSource | None = None,
     ) -> None:
         self._parser, self._given, self._on_progress = parser, given, on_progress
         self._can_fence, self._accepts_degraded = can_fence, accepts_degraded
         self._is_virtual = is_virtual
+        self._image = image
         self._start = parser.old
         self._runs: ScenarioRuns | None = None
         self._predictions: dict[tuple[str, ...], ProcedureTrial] = {}
@@ -162,13 +167,13 @@ class Rehearser:
             return predicted
         return RehearsalOutcome(main=first, is_given=predicted.is_given)
 
-    def run(self, *, is_end_state_sound: bool) -> RehearsalOutcome:
+    def run(self, *, is_end_state_viable: bool) -> RehearsalOutcome:
         """Rehearse the given steps or the best order. If that fails, look for a procedure that works."""
         given = self._given
         main = self._rehearse(self._first_procedure)
         outcome = RehearsalOutcome(main=main, is_given=given is not None)
         # No other procedure helps if the new state itself is faulty.
-        if main.is_safe or not is_end_state_sound:
+        if main.is_safe or not is_end_state_viable:
             return outcome
 
         # A cluster that has already lost a node or its quorum may be repaired with a stop of all nodes.
@@ -232,7 +237,9 @@ class Rehearser:
         # The fencing software runs for the whole scenario or not at all.
         is_always_armed = all(slot.transition.after.can_fence for slot in slots)
         fences = self._can_fence and is_always_armed
-        scenario = RehearsalScenario(slots, network, fences=fences, is_virtual=self._is_virtual)
+        scenario = RehearsalScenario(
+            slots, network, fences=fences, is_virtual=self._is_virtual, image=self._image
+        )
         results = tuple(predict(slots, scenario.assessments))
         trial = ProcedureTrial(
             procedure=procedure, scenario=scenario, results=results, is_rollback=is_rollback
@@ -255,7 +262,8 @@ class Rehearser:
                 history, _ = self._runs.wait(self._submit(trial, seed))
             except (OutOfTimeError, ScenarioError, HostError, RuleRejectedError, StalledError) as error:
                 reason = _describe_error(error, self._runs.backend)
-                return replace(trial, error=backends.without_backend_option(reason))
+                lacks_lab = isinstance(error, OutOfTimeError | HostError)
+                return replace(trial, error=backends.without_backend_option(reason), lacks_lab=lacks_lab)
             aborts = describe_aborts(history.impairments)
             if not aborts:
                 return self._with_observations(trial, history)
