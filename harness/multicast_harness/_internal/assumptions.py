@@ -156,6 +156,7 @@ class AssumptionCode(StrEnum):
     SUBNET = "subnet", AssumptionKind.GUESS
     HOST_INTERFACE = "host-interface", AssumptionKind.GUESS
     NETWORK_TOOL = "network-tool", AssumptionKind.GUESS
+    USUAL_TOOL = "usual-tool", AssumptionKind.GUESS
     MTU = "mtu", AssumptionKind.GUESS
     BOND_TIMERS = "bond-timers", AssumptionKind.GUESS
     INTERRUPTION_LENGTH = "interruption-length", AssumptionKind.GUESS

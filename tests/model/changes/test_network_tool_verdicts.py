@@ -67,6 +67,13 @@ def test_line_that_may_have_no_effect_is_a_doubt_that_no_lab_resolves(old, new, 
     assert {(item.code, item.needs_input) for item in check_change("old", "new").unverified} == {(code, True)}
 
 
+def test_tool_of_proxmox_is_listed_as_an_assumption_and_does_not_withhold_the_pass():
+    write_sites(PROXMOX, PROXMOX + " bridge-mcsnoop no\n")
+    report = check_change("old", "new")
+    assert report.status == "passed"
+    assert AssumptionCode.USUAL_TOOL in {entry.code for entry in report.result.assumptions}
+
+
 def test_option_of_another_mode_passes():
     write_sites(BOND, BOND + " bond-min-links 2\n")
     assert check_change("old", "new").status == "passed"

@@ -78,13 +78,13 @@ def check_change(  # noqa: PLR0913  one parameter for each option
     changes to collected hosts. ``alternatives`` is the maximum number of combinations of unverified vendor
     defaults to simulate.
 
-    ``platform``, ``network_tool``, ``profile``, ``fencing``, ``flows`` and ``ignore_needs`` are site
-    options, which default to those of a written fix.
+    ``platform``, ``network_tool``, ``profile``, ``fencing``, ``flows`` and ``ignore_needs`` are site options,
+    which default to those of a written fix.
 
-    ``vlan`` restricts the check to one VLAN. Otherwise, if the input has a
-    corosync.conf, the cluster's needs are evaluated before and after the change. ``accept_degraded`` accepts
-    a loss of redundancy. With ``require_healthy``, a fault that the change leaves in place fails too.
-    The site option ``multicast`` states that the cluster's multicast "works" today, or is "lost".
+    ``vlan`` restricts the check to one VLAN. Otherwise, if the input has a corosync.conf, the cluster's needs
+    are evaluated before and after the change. ``accept_degraded`` accepts a loss of redundancy. With
+    ``require_healthy``, a fault that the change leaves in place fails too. The site option ``multicast``
+    states that the cluster's multicast "works" today, or is "lost".
 
     ``on_progress`` receives a description of each step, and ``on_inputs`` receives the files that were read,
     before the simulation starts. Raises HarnessError if the input cannot be read.

@@ -52,8 +52,8 @@ def import_configurations(
     ``vlan``, ``platform``, ``network_tool``, ``profile`` and ``fencing`` are site options. The scenario is
     written to ``path``, which must not exist, or to a temporary file.
 
-    Results list the guesses and the ignored input as
-    assumptions. Raises HarnessError if a file cannot be read or is not a configuration.
+    Results list the guesses and the ignored input as assumptions. Raises HarnessError if a file cannot be
+    read or is not a configuration.
     """
     if path is not None and Path(path).exists():
         raise ArgumentError("path", f"{os.fspath(path)} exists; use mcast import -o to update a scenario")

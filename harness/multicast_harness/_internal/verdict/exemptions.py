@@ -131,6 +131,9 @@ EXEMPTIONS = (
         condition=_is_policy_settled,
     ),
     Exemption(
+        name="usual tool", claims=(*_FAILURE_TRIALS, Claim.DIAGNOSIS, Claim.CHANGE), codes=(Code.USUAL_TOOL,)
+    ),
+    Exemption(
         name="unicast MLAG",
         claims=_FAILURE_TRIALS,
         codes=(Code.MLAG_PORT, Code.SWITCH_SETTING),

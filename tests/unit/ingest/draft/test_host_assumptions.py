@@ -73,7 +73,7 @@ OTHER = "auto vmbr1\niface vmbr1 inet manual\n bridge-ports eno7\n"
 
 
 def parse(text):
-    return read(text, "n1.interfaces")
+    return read(text, "n1.interfaces", network_tool="ifupdown2")
 
 
 def assumptions_of(host):

@@ -30,7 +30,7 @@ class MtuResolver:
     def mtu(self, name: str, above: tuple[str, ...] = ()) -> int:
         """Return the MTU of an interface. ``above`` holds the interfaces that inherit it, and ends a loop."""
         interface = self._interfaces[name]
-        if interface.master in self._device.lags:
+        if interface.master in self._device.lags and name not in self._device.tooling.hook_mtus:
             return self.requested(self._interfaces[interface.master]) or STANDARD_MTU
         requested = self.requested(interface)
         if interface.kind not in {"vlan", "bridge", OVS_INTERNAL} or name in above:

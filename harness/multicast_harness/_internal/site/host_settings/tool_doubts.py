@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from typing import NamedTuple
 
 from multicast_harness._internal.assumptions import AssumptionCode
@@ -10,7 +11,7 @@ from multicast_harness._internal.site.devices import Device, Port, Settings, Val
 from multicast_harness._internal.site.host_settings.defaults import bond_mode, effective_bond_options
 from multicast_harness._internal.site.host_settings.mtus import MtuResolver
 from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
-from multicast_harness._internal.site.host_settings.tools import Tool, format_tools
+from multicast_harness._internal.site.host_settings.tools import ANY_IFUPDOWN, Tool, format_tools
 
 
 class ToolDoubt(NamedTuple):
@@ -42,6 +43,21 @@ def tool_doubts(device: Device) -> Iterator[ToolDoubt]:
         for name, option in device.tooling.ifupdown2_options:
             effects = {tool: "ignored" if tool is Tool.IFUPDOWN else "applied" for tool in tools}
             yield from _disagreement(name, option, effects)
+
+
+def with_any_ifupdown(device: Device) -> Device:
+    """Return a copy of a host that may have either ifupdown or ifupdown2."""
+    return replace(device, tooling=replace(device.tooling, candidates=ANY_IFUPDOWN))
+
+
+def guessed_settings(device: Device) -> Iterator[ToolDoubt]:
+    """Yield the settings that differ if a host of Proxmox VE still has the original ifupdown."""
+    if not device.tooling.is_guessed:
+        return
+    for doubt in tool_doubts(with_any_ifupdown(device)):
+        if doubt.code is AssumptionCode.NETWORK_TOOL:
+            reason = f"ifupdown2 is assumed, as in Proxmox VE 7 and later: {doubt.reason}"
+            yield doubt._replace(reason=reason, code=AssumptionCode.USUAL_TOOL)
 
 
 def ignored_options(device: Device) -> Iterator[ToolDoubt]:

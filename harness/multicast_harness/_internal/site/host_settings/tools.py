@@ -32,6 +32,8 @@ class Tooling:
     """The value of ``--network-tool``."""
     candidates: tuple[Tool, ...] = ()
     """Empty for a running state, and for a format whose tools have not been compared."""
+    is_guessed: bool = False
+    """Whether only the name of a bridge of Proxmox VE rules out the original ifupdown."""
     handed_down_mtus: dict[str, int] = field(default_factory=dict)
     """The MTUs of bridges and VLAN interfaces that are written so that a tool can apply them further down."""
     hook_mtus: set[str] = field(default_factory=set)

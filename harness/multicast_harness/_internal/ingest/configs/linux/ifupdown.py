@@ -97,14 +97,16 @@ def read(host: Host, lines: Sequence[Line]) -> None:
 def _describe_tools(host: Host, lines: Sequence[Line]) -> None:
     """Store the possible tools, and the MTUs that the scripts of bridge-utils and vlan hand down."""
     tooling = host.device.tooling
-    # The releases of Proxmox VE that had the original ifupdown wrote their options with underscores.
+    # Only releases of Proxmox VE with the original ifupdown wrote their options with underscores.
     keys = {line.text.split(maxsplit=1)[0] for line in lines if line.text.strip()}
     is_old_notation = "bridge_ports" in keys and "bridge-ports" not in keys
     is_current_proxmox = any(name.startswith("vmbr") for name in host.links) and not is_old_notation
     if tooling.specified:
         tooling.candidates = TOOL_CHOICES[tooling.specified]
-    elif is_current_proxmox or any(_IDENTIFIES_IFUPDOWN2.match(line.text) for line in lines):
+    elif any(_IDENTIFIES_IFUPDOWN2.match(line.text) for line in lines):
         tooling.candidates = IFUPDOWN2
+    elif is_current_proxmox:
+        tooling.candidates, tooling.is_guessed = IFUPDOWN2, True
     else:
         tooling.candidates = ANY_IFUPDOWN
     for link in host.links.values():

@@ -319,6 +319,8 @@ def _mtus(path: HostPath, node: DraftNode) -> Iterator[Assumption]:
     modelled = node.mtu or STANDARD_MTU
     for name in path.interfaces:
         mtu = path.way.mtu_of(name)
+        if name in path.device.ports:  # A bond member keeps its own MTU if that is set after the bond's.
+            mtu = min(mtu, path.device.ports[name].mtu or mtu)
         if mtu < modelled:
             reason = (
                 f"{name} has an MTU of {mtu}, but the model lets the node send packets of {modelled} bytes"

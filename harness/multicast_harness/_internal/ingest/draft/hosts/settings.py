@@ -42,7 +42,7 @@ from multicast_harness._internal.site.host_settings.defaults import (
     resolve_settings,
 )
 from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS, FAILOVER_OPTIONS
-from multicast_harness._internal.site.host_settings.tool_doubts import tool_doubts
+from multicast_harness._internal.site.host_settings.tool_doubts import guessed_settings, tool_doubts
 
 _LIKE_THE_MODEL: Mapping[str, Collection[Value]] = {
     "hash_max": range(512, 1 << 32),
@@ -134,7 +134,7 @@ def unconsumed_settings(path: HostPath, node: DraftNode) -> Iterator[Assumption]
     for bridge in path.bridges:
         yield from _unknown_fields(path, bridge)
         yield from _of_bridge(path, node, bridge)
-    for doubt in tool_doubts(device):
+    for doubt in (*tool_doubts(device), *guessed_settings(device)):
         if path.includes(doubt.interface):
             yield path.assume(doubt.code, doubt.reason, doubt.interface, _line_pattern(doubt.setting))
 

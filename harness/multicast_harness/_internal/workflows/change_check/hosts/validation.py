@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
-from dataclasses import replace
 from ipaddress import ip_interface
 from typing import NamedTuple
 
@@ -13,7 +12,12 @@ from multicast_harness._internal.ingest.configs.linux.option_values import inval
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.host_settings.tool_doubts import ToolDoubt, ignored_options, tool_doubts
+from multicast_harness._internal.site.host_settings.tool_doubts import (
+    ToolDoubt,
+    ignored_options,
+    tool_doubts,
+    with_any_ifupdown,
+)
 from multicast_harness._internal.site.host_settings.tools import ANY_IFUPDOWN, IFUPDOWN2
 from multicast_harness._internal.site.hosts import HostInterface
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
@@ -56,7 +60,7 @@ def changed_tool_doubts(old: Device, new: Device) -> list[ToolDoubt]:
     """Return the doubts and ignored options that a change introduces, and its unknown starting values."""
     if (old.tooling.candidates, new.tooling.candidates) == (ANY_IFUPDOWN, IFUPDOWN2):
         # A file that has not been applied yet is no evidence of the installed tool.
-        new = replace(new, tooling=replace(new.tooling, candidates=ANY_IFUPDOWN))
+        new = with_any_ifupdown(new)
     before = [*tool_doubts(old), *ignored_options(old)]
     after = [*tool_doubts(new), *ignored_options(new)]
     changed = {(doubt.interface, doubt.setting): doubt for doubt in after if doubt not in before}
