@@ -23,7 +23,7 @@ from multicast_harness._internal.site_options import (
 FENCING_POLICIES = (*(kind.value for kind in FencingKind), NO_FENCING)
 
 
-def parse_site_options(
+def parse_site_options(  # noqa: PLR0913  one parameter per option
     *,
     platform: str | None = "",
     network_tool: str | None = "",

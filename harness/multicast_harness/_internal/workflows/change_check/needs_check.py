@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
@@ -230,7 +230,7 @@ class NeedsCheck:
         if alternative is not None:
             before, after = Assessment(alternative.apply(self.old)), Assessment(alternative.apply(self.new))
             changes = _need_changes(before, after)
-        ranks = {name: need.health.rank for name, need in after.needs.items()}
+        ranks: dict[Hashable, int] = {name: need.health.rank for name, need in after.needs.items()}
         return Evaluation(is_harmful=any(map(self._is_failure, changes)), ranks=ranks)
 
     def cabling_notes(self) -> list[str]:
