@@ -26,8 +26,9 @@ from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.loader import load
 from multicast_harness._internal.scenario.profiles import DataPlane
 
+from support.scenarios.random_networks.generator import scenario
+
 from .envelope import SEEDS, SEEDS_IN_DOUBT, Parting, as_held, partings, predicted
-from .generator import scenario
 
 _SPOILT_REAL_S = 0.1
 """A lab that is later than this is compared with nothing."""

@@ -12,10 +12,10 @@ from pathlib import Path
 
 import pytest
 
+from support.scenarios.random_networks.generator import scenario
 from support.seeds import parse_seeds
 
 from .campaign import Status, written
-from .generator import scenario
 
 SEEDS = parse_seeds(os.environ.get("PARITY_SEEDS", "0-15"))
 FOUND = {path.stem: path for path in sorted((Path(__file__).parent / "found").glob("*.scenario.yaml"))}
@@ -71,7 +71,7 @@ def test_generated_scenario_is_deterministic_per_seed():
     assert scenario(7) != scenario(8)
     assert scenario(7).splitlines()[1:5] == [
         "scenario: Generated from seed 7",
-        "source: tests/parity/generator.py",
+        "source: support/scenarios/random_networks",
         "speed: 100",
         "seed: 7",
     ]

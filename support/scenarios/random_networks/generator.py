@@ -47,21 +47,29 @@ _ONLY_MACHINES = (1, 2, 3)
 _SSM_ONLY = {"232.1.1.5", "ff35::1:5"}
 
 
-def scenario(seed: int) -> str:
-    """The text of the scenario file of a seed."""
+def draw(
+    seed: int, *, max_nodes: int = 11, durations_s: range = range(150, 361, 10)
+) -> tuple[Network, list[dict[str, Any]], int]:
+    """Return the network with its traffic, the timeline and the duration for a seed."""
     chance = Random(seed)
-    network = _draw_network(chance)
-    duration_s = chance.randrange(150, 361, 10)
+    network = _draw_network(chance, max_nodes)
+    duration_s = chance.choice(durations_s)
     _draw_traffic(chance, network)
     steps = Steps(chance, network, duration_s).draw()
     _make_queriers_wrong(Random(f"{seed} queriers"), network)  # a chance of its own: seeds stay as they were
     _settle_ports(Random(f"{seed} ports"), network)
     free = range(2 * GAP_S, duration_s - LAST_S, GAP_S)
     steps = bond_nodes(Random(f"{seed} bonds"), network.nodes, list(network.switches), steps, free)
+    return network, steps, duration_s
+
+
+def scenario(seed: int) -> str:
+    """Return the text of the scenario file for a seed."""
+    network, steps, duration_s = draw(seed)
     lines = [
         "# yaml-language-server: $schema=../../../schema/scenario.schema.json",
         f"scenario: Generated from seed {seed}",
-        "source: tests/parity/generator.py",
+        "source: support/scenarios/random_networks",
         f"speed: {network.speed}",
         f"seed: {seed}",
         f"duration: {duration_s}s",
@@ -106,7 +114,7 @@ def flow(value: Value) -> str:
 # --- the network --------------------------------------------------------------------------------------------
 
 
-def _draw_network(chance: Random) -> Network:
+def _draw_network(chance: Random, max_nodes: int) -> Network:
     count = chance.choice((1, 1, 1, 2, 2, 3, 3, 4))
     network = Network(speed=SPEED, ipv6=likely(chance, 0.25))
     network.versions = chance.choice(((2, 3), (2, 3), (2, 3), (2, 2, 3), _ONLY_2, _ONLY_2, _ONLY_MACHINES))
@@ -120,7 +128,7 @@ def _draw_network(chance: Random) -> Network:
     for index, name in enumerate(names[1:], 1):
         network.links.append((names[chance.randrange(index)], name))
     _close_a_ring(chance, network)
-    _draw_hosts(chance, network, asking)
+    _draw_hosts(chance, network, asking, max_nodes)
     if asking in ("switch", "several"):
         for name in some(chance, names, 1, 2):
             _give_querier(chance, network, name)
@@ -288,9 +296,9 @@ def _settle_ports(chance: Random, network: Network) -> None:
 # --- hosts --------------------------------------------------------------------------------------------------
 
 
-def _draw_hosts(chance: Random, network: Network, asking: str) -> None:
+def _draw_hosts(chance: Random, network: Network, asking: str, max_nodes: int) -> None:
     switches = list(network.switches)
-    for number in range(1, chance.randrange(3, 13)):
+    for number in range(1, chance.randrange(3, max_nodes + 2)):
         settings: dict[str, Any] = {"on": chance.choice(switches)}
         if network.vlans:
             settings["vlan"] = chance.choice(network.vlans)

@@ -1,0 +1,1 @@
+"""The cases and the comparison of ``benchmarks/agreement/format_agreement.py``."""

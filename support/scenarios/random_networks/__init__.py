@@ -1,0 +1,1 @@
+"""Random networks of snooping switches, with their traffic and timelines."""
