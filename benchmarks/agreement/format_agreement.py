@@ -7,7 +7,7 @@ scenario has about 35 expectations, and each expectation counts as a separate re
 expectation that the model passes without an assumption, and that the reference fails.
 
 The reference shares the planner, the emulated switches, the probe tools and the evaluation with the model, so
-this comparison cannot find their errors. format_agreement_cases/coverage.py lists the keys that are not drawn.
+this comparison cannot find their errors. format_agreement_cases/coverage.py lists the omitted keys.
 
 FOLDER keeps each scenario with the run and the verdicts of the reference. For a seed that FOLDER already
 contains, only the model runs. The exit code is 1 if there is a false pass, or if a seed was not compared.

@@ -133,8 +133,8 @@ def _about_cluster(draft: Draft, entry: Section, phases: list[tuple[float, float
         period = state | {"since": _time(max(start_s - _MARGIN_S, 5))}
         yield period | {"new_rings": 0}
         yield period | {"new_rings": {"at_least": 1}}
-        yield period | {"longest_pause": {"at_most": draft.rng.choice(("3500ms", "15s"))}}
-        yield period | {"longest_pause": {"at_least": "3500ms"}}
+        yield period | {"longest_pause": {"at_most": draft.rng.choice(("4s", "15s"))}}
+        yield period | {"longest_pause": {"at_least": "4s"}}
     if "fencing" in entry:
         for fenced in ("none", *draft.hosts):
             yield {"cluster": "ring", "at": _time(phases[-1][1]), "fenced": fenced}

@@ -154,6 +154,16 @@ def silent_link(draft: Draft) -> None:
     _add_fault(draft, {"silence": frames}, {"restore": frames})
 
 
+def lost_fragments(draft: Draft) -> None:
+    """Lose fragments of a stream until the receiver's reassembly memory is almost or entirely full."""
+    sender, receiver = draft.rng.sample(draft.hosts, 2)
+    stream = {"group": "ff15::66" if draft.has_ipv6 else "239.192.66.1", "port": 5600, "ttl": draft.ttl}
+    stream |= {"senders": [sender], "receivers": [receiver], "size": 60000}
+    draft.traffic["large"] = stream | {"rate": draft.rng.choice(("1/s", "5/s"))}
+    draft.network["nodes"][receiver]["impair"] = {"loss": "10%", "larger_than": 1200}
+    draft.add_steps({"repair": receiver})
+
+
 def lost_carrier(draft: Draft) -> None:
     link = draft.rng.choice(draft.links)
     if draft.likely(0.4):
@@ -199,7 +209,7 @@ _FAULTS = (impaired_link, impaired_link, silent_link, lost_carrier, partition, n
 FOR_STREAMS = (
     (*_SETTINGS, snooping_settings, host_stack, host_stack, querying_router, querying_router),
     (forged_packet, membership, querying_node),
-    _FAULTS,
+    (*_FAULTS, *_FAULTS, lost_fragments),
 )
 """A case has at most one feature from each group."""
 FOR_CLUSTERS = (_SETTINGS, (*_FAULTS, node_fault, cluster_restart))

@@ -1,4 +1,4 @@
-"""Combine a network, traffic, features and expectations into a scenario that the model accepts.
+"""Combine a network, traffic, features and expectations into a scenario that the model and a lab accept.
 
 Odd seeds have a cluster. The parts are drawn independently, so some combinations are invalid. The planner
 decides: an invalid expectation is removed, and any other error causes a new attempt with the same kind of
@@ -13,7 +13,7 @@ from pathlib import Path
 from random import Random
 
 import yaml
-from multicast_harness._internal.engine.model import ModelBackend
+from multicast_harness._internal.engine.runner.backends import create
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.plan.build import build_all
 
@@ -94,7 +94,7 @@ def _validate(seed: int, draft: Draft) -> str:
                 return str(error)
             draft.expect = [entry for index, entry in enumerate(draft.expect) if index not in invalid]
         else:
-            return "; ".join(ModelBackend().refusals(plan))
+            return "; ".join((*create("model").refusals(plan), *create("virtual").refusals(plan)))
 
 
 def generate(seed: int) -> Case:

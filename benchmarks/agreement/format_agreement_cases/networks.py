@@ -69,6 +69,10 @@ def configured_cluster(rng: Random) -> Draft:
         is_slow = cluster.get("size", 0) > 1000 or case.end_s > _MAX_DURATION_S
         if len(cluster["corosync"]) <= _MAX_CLUSTER_NODES and not is_slow:
             break
+    # Without prefix lengths, every result would have an assumption about the subnets.
+    for node in case.scenario["network"]["nodes"].values():
+        for interface in node.get("nics", {"eth0": node}).values():
+            interface["address"] += "/24"
     switch = case.scenario["network"]["switches"]["sw"]
     switches = {f"sw{index + 1}": {"profile": switch["profile"]} for index in range(switch["count"])}
     return Draft(
@@ -210,7 +214,7 @@ def routed_network(rng: Random) -> Draft:
     draft = _draft(rng, {"switches": _draw_switches(rng, 2), "nodes": nodes, "routers": {"r1": router}})
     draft.ttl = rng.choice((2, 8))
     for nic in nics.values():
-        nic |= draft.pick({"querier": ("off", _QUERIER), "mtu": (1300,)}, 0.2)
+        nic.update(draft.pick({"querier": ("off", _QUERIER), "mtu": (1300,)}, 0.2))
         if draft.has_ipv6:
             nic["mld_querier"] = dict(_QUERIER)
     route = draft.pick({"from": ("eth0",), "to": ("eth1",), "groups": (draft.group,), "ttl_threshold": (4,)})
@@ -234,7 +238,7 @@ def routed_network(rng: Random) -> Draft:
 def overlay(rng: Random) -> Draft:
     """Draw guests on two hypervisors that a VXLAN connects."""
     vxlan = {"group": rng.choice(("239.0.0.5", "239.0.0.5", "ff05::5")), "endpoints": {"h": "br"}}
-    vxlan |= pick(rng, {"vni": (42,), "ttl": (4,), "on_port": (["h2"],)}, 0.25)
+    vxlan |= pick(rng, {"vni": (42,), "ttl": (4,), "port": (8472,), "on_port": (["h2"],)}, 0.25)
     nodes: Section = {"n1": {"on": "br1"}, "n2": {"on": "br1"}, "n3": {"on": "br2"}}
     network = {"switches": _draw_switches(rng, 1), "bridges": {"br": {"count": 2}}, "nodes": nodes}
     draft = _draft(rng, network | {"vxlans": {"lan": vxlan}}, ["h1", "sw1"])
