@@ -8,7 +8,7 @@ from enum import StrEnum
 from pathlib import Path
 
 from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
-from multicast_harness._internal.assumptions import AssumptionKind
+from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.engine.runner.dispatch import Runs
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.predict import predict
@@ -21,6 +21,7 @@ from .generator import Case
 
 MODEL_FILE, REFERENCE_FILE = "model.scenario.yaml", "reference.scenario.yaml"
 VERDICTS_FILE = "reference.json"
+_SHARED_CODES = {AssumptionCode.PROFILE_VALUE, AssumptionCode.ACL_DEFAULT, AssumptionCode.FENCING_TIMERS}
 
 
 class Result(StrEnum):
@@ -94,13 +95,11 @@ def compare(folder: Path) -> list[Compared]:
 def _assumption_codes(outcome: Outcome, verdict: Verdict) -> tuple[str, ...]:
     """Return the codes that would withhold a strict pass if this were the scenario's only expectation.
 
-    Vendor defaults are left out. The reference uses the same profiles, so they cannot explain a difference.
+    Vendor defaults and fencing timers are left out. The reference shares them, so they explain no difference.
     """
     plan = replace(outcome.plan, expectations=(verdict.expectation,))
     doubts = decide((), replace(outcome, plan=plan, verdicts=(verdict,)).assumptions).doubts
-    return tuple(
-        sorted({item.code.value for item in doubts if item.kind is not AssumptionKind.VENDOR_DEFAULT})
-    )
+    return tuple(sorted({item.code.value for item in doubts if item.code not in _SHARED_CODES}))
 
 
 def classify(model: Status, reference: Status, *, has_assumptions: bool) -> Result:

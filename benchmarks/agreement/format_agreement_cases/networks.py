@@ -242,6 +242,9 @@ def overlay(rng: Random) -> Draft:
     nodes: Section = {"n1": {"on": "br1"}, "n2": {"on": "br1"}, "n3": {"on": "br2"}}
     network = {"switches": _draw_switches(rng, 1), "bridges": {"br": {"count": 2}}, "nodes": nodes}
     draft = _draft(rng, network | {"vxlans": {"lan": vxlan}}, ["h1", "sw1"])
+    if draft.likely(0.6):
+        for guest in nodes.values():
+            guest["mtu"] = 1400
     nodes["h"] = {"count": 2, "on": "sw1"}
     if draft.likely(0.4):
         match = rng.choice(("-p udp --dport 4789", "-p udp --dport 8472", "-p igmp", f"-d {GROUP}"))

@@ -104,6 +104,7 @@ class AssumptionCode(StrEnum):
     PACKET_SIZE = "packet-size", AssumptionKind.STAND_IN
     BUILT_IN_PROGRAM = "built-in-program", AssumptionKind.STAND_IN
     LOSS_DETECTION = "loss-detection", AssumptionKind.STAND_IN
+    RANDOM_OUTCOME = "random-outcome", AssumptionKind.STAND_IN
     QUORUM_DEVICE = "quorum-device", AssumptionKind.STAND_IN
     FENCING_TIMERS = "fencing-timers", AssumptionKind.STAND_IN
     HOST_PATH = "host-path", AssumptionKind.STAND_IN

@@ -49,6 +49,7 @@ class _Cause:
 
 def neighbour_assumptions(plan: Plan) -> Iterator[ConditionalAssumption]:
     """Yield one assumption for the first occurrence of each cause, if the plan has unicast traffic."""
+    yield from _filtered_tokens(plan)
     versions = unicast_traffic(plan)
     if not versions:
         return
@@ -67,6 +68,17 @@ def neighbour_assumptions(plan: Plan) -> Iterator[ConditionalAssumption]:
             condition=AssumptionCondition.UNSCALED_TIMERS,
             subjects=traffic,
         )
+
+
+def _filtered_tokens(plan: Plan) -> Iterator[ConditionalAssumption]:
+    """Yield an assumption if a filter can stop the neighbour discovery of an IPv6 multicast cluster.
+
+    The token of such a cluster is unicast. A lab always resolves its addresses, but the model does not.
+    """
+    for tool in plan.tools:
+        if tool.program == "corosync" and tool.version == 6 and not tool.unicasts and _has_filters(plan):
+            assumption = _permanent(plan, _Cause("ipv6-multicast"), (tool.name,))
+            yield replace(assumption, condition=AssumptionCondition.PREDICTED)
 
 
 def with_unplanned_steps(plan: Plan) -> Plan:
@@ -160,8 +172,12 @@ def _link_peers(plan: Plan) -> dict[End, End]:
     return peers
 
 
+def _has_filters(plan: Plan) -> bool:
+    return any(host.firewall for host in plan.hosts) or any(switch.filters for switch in plan.switches)
+
+
 def _can_drop_solicitations(plan: Plan) -> bool:
-    if any(host.firewall for host in plan.hosts) or any(switch.filters for switch in plan.switches):
+    if _has_filters(plan):
         return True
     configurations = [switch.behaviour for switch in plan.switches]
     configurations += [action.behaviour for action in plan.actions]

@@ -6,6 +6,7 @@ A conditional assumption is relevant only if certain conditions hold during a ru
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from functools import cached_property
 from ipaddress import ip_address
 from typing import TYPE_CHECKING
@@ -14,7 +15,9 @@ from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import ClusterLost
 from multicast_harness._internal.analysis.observations.program_groups import groups_of_programs
 from multicast_harness._internal.analysis.verdicts.host_load import end_time_s
+from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
 from multicast_harness._internal.analysis.verdicts.paths import networks_until
+from multicast_harness._internal.analysis.verdicts.random_outcomes import RandomOutcomes
 from multicast_harness._internal.analysis.verdicts.reassembly import reassembly_assumptions
 from multicast_harness._internal.analysis.verdicts.ring_merges import merge_assumptions
 from multicast_harness._internal.analysis.verdicts.vendor_defaults import Domain, Evaluated
@@ -42,6 +45,7 @@ from multicast_harness._internal.plan.types.model import (
 from multicast_harness._internal.plan.types.tools import PlanTool
 
 if TYPE_CHECKING:
+    from multicast_harness._internal.analysis.verdicts.cluster_races import ClusterRaces
     from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 
 _TOKEN_RETRANSMITS = 4.2
@@ -66,6 +70,29 @@ class Selector:
         self._plan = history.plan
         self._fragmented = tuple(fragmented_flows(self._plan))
         self._domains: dict[tuple[Evaluated, str], Domain] = {}
+        self._random = RandomOutcomes(history)
+        self._races: dict[int, ClusterRaces] = {}
+
+    def with_assumptions(self, verdict: Verdict) -> Verdict:
+        """Return a verdict with the assumptions on which it depends."""
+        found = self.assumptions(verdict.expectation)
+        if verdict.status is Status.PASSED:
+            found += tuple(self._races_of_pass(verdict))
+        return replace(verdict, assumptions=found)
+
+    def _races_of_pass(self, verdict: Verdict) -> Iterator[Assumption]:
+        """Yield an assumption for each random value or race that could reverse a pass."""
+        tool = _tool_of(self._plan, verdict.expectation)
+        if self._is_predicted:
+            evaluated = _evaluated(self._history, verdict.expectation)
+            domains = [self._domain(evaluated, dialect.value) for dialect in Dialect]
+            yield from self._random.assumptions(verdict.expectation, tool, evaluated, domains)
+        if tool is not None and tool.program == "corosync" and tool.made is not Made.SYSTEM:
+            from multicast_harness._internal.analysis.verdicts.cluster_races import ClusterRaces  # noqa: PLC0415  most plans have no cluster
+
+            if tool.number not in self._races:
+                self._races[tool.number] = ClusterRaces(self._history, tool)
+            yield from self._races[tool.number].assumptions(verdict)
 
     def assumptions(self, expectation: Expectation) -> tuple[Assumption, ...]:
         """Return the assumptions whose conditions hold for this expectation."""

@@ -44,7 +44,6 @@ from multicast_harness._internal.analysis.verdicts.reports import evaluate_repor
 from multicast_harness._internal.analysis.verdicts.silence import evaluate_silence
 from multicast_harness._internal.analysis.verdicts.switch_tables import evaluate_tables, evaluated_protocols
 from multicast_harness._internal.analysis.verdicts.timing import evaluate_recovery, evaluate_stop
-from multicast_harness._internal.plan.fragmented_flows import fragmented_flows
 from multicast_harness._internal.plan.types.model import (
     Expectation,
     ExpectCluster,
@@ -87,15 +86,10 @@ def judge(
 def judge_history(history: History, expectations: Sequence[Expectation]) -> tuple[Verdict, ...]:
     """Evaluate expectations in order against an existing ``History``."""
     verdicts = tuple(_verdict(history, expectation) for expectation in expectations)
-    plan = history.plan
-    if not (plan.conditional_assumptions or history.userspace_routers or any(fragmented_flows(plan))):
-        return verdicts
-    from multicast_harness._internal.analysis.verdicts.assumptions import Selector  # noqa: PLC0415  many plans have none
+    from multicast_harness._internal.analysis.verdicts.assumptions import Selector  # noqa: PLC0415  many commands evaluate nothing
 
     selector = Selector(history)
-    return tuple(
-        replace(verdict, assumptions=selector.assumptions(verdict.expectation)) for verdict in verdicts
-    )
+    return tuple(selector.with_assumptions(verdict) for verdict in verdicts)
 
 
 def overall(verdicts: Iterable[Verdict]) -> Status:

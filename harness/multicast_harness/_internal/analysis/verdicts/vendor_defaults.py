@@ -74,7 +74,7 @@ class Domain:
         self._history = history
         self._plan = plan = history.plan
         self._evaluated = evaluated
-        self._dialect = dialect
+        self.dialect = dialect
         self.receivers_are_members = evaluated.receivers_are_members
         self.covers_start = evaluated.from_s < _FIRST_RESPONSE_S
         self.inspected = evaluated.inspected
@@ -112,7 +112,7 @@ class Domain:
         The rules examine the first configuration of a switch, so each configuration takes that place.
         """
         yield switch
-        later = (network.switch(switch.name).behaviour[self._dialect] for network in self._networks[1:])
+        later = (network.switch(switch.name).behaviour[self.dialect] for network in self._networks[1:])
         for config in dict.fromkeys(later):
             yield replace(switch, configs=(config, *switch.configs))
 
@@ -131,26 +131,26 @@ class Domain:
         groups = [str(group) for group in self.groups]
         changes: dict[str, list[SnoopingConfig]] = {}
         for action in self.actions:
-            if self._dialect in action.behaviour:
-                changes.setdefault(action.target, []).append(action.behaviour[self._dialect])
+            if self.dialect in action.behaviour:
+                changes.setdefault(action.target, []).append(action.behaviour[self.dialect])
         started = self._history.started
         is_predicted = started is not None and started.backend == "model"
         return {
             switch.name: _Switch(
                 name=switch.name,
-                configs=(switch.behaviour[self._dialect], *changes.get(switch.name, ())),
+                configs=(switch.behaviour[self.dialect], *changes.get(switch.name, ())),
                 on_path=bool(self._ports.get(switch.name)),
                 is_native=switch.data_plane is not DataPlane.EMULATED and not is_predicted,
                 did=replay(
                     self._history.switches.until(switch.name, self._evaluated.until_s),
-                    self._dialect.name.lower(),
+                    self.dialect.name.lower(),
                     groups,
                     self._ports.get(switch.name, ()),
                     self._evaluated.from_s,
                 ),
             )
             for switch in self._plan.switches
-            if switch.name in self._names and self._dialect in switch.behaviour
+            if switch.name in self._names and self.dialect in switch.behaviour
         }
 
     @cached_property
@@ -181,7 +181,7 @@ class Domain:
         on_hosts = [
             querier.config
             for host in self._hosts
-            if (querier := host.querier.get(self._dialect)) and (querier.on or host.name in started)
+            if (querier := host.querier.get(self.dialect)) and (querier.on or host.name in started)
         ]
         return on_hosts + [querier for switch in self.switches.values() for querier in switch.queriers]
 
@@ -247,7 +247,7 @@ class Domain:
 
         The TTL of a program or a VXLAN is unknown, and is 1 by default. Each router decrements it.
         """
-        if self._dialect is not Dialect.IGMP:
+        if self.dialect is not Dialect.IGMP:
             return False
         replies = (stream for tool in self._plan.tools for stream in tool.answers())
         streams = [stream for stream in (*self.streams, *replies) if stream.group in self.groups]
@@ -303,7 +303,7 @@ class Domain:
     @cached_property
     def mixes_versions(self) -> bool:
         """Whether any device is limited to an older version of IGMP or MLD."""
-        newest = self._dialect.records_version
+        newest = self.dialect.records_version
         return any(host.emulated or host.forced_version for host in self._hosts) or any(
             config.newest_version < newest for switch in self.switches.values() for config in switch.configs
         )
@@ -311,7 +311,7 @@ class Domain:
     @cached_property
     def uses_newest_version(self) -> bool:
         """Whether hosts send IGMPv3 or MLDv2 reports, because no older querier makes them fall back."""
-        newest = self._dialect.records_version
+        newest = self.dialect.records_version
         versions = {querier.version for querier in self.queriers}
         return not versions or newest in versions or self.filters_membership
 

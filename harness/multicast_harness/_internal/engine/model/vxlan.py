@@ -96,8 +96,8 @@ class VxlanSwitch(Switch):
     def port_changed(self, port: str, *, up: bool) -> None:
         """Ignore a port going up or down, because the VXLAN overlay switch has no snooping state."""
 
-    def carries(self, came_in: str, goes_out: str, *, to_many: bool) -> bool:
-        """Return whether the underlay network carries a frame between two ports of the VXLAN."""
+    def carries(self, came_in: str, goes_out: str, *, to_many: bool, size: int = 0) -> bool:
+        """Return whether the underlay carries an IP packet of ``size`` bytes between two VXLAN ports."""
         sender, receiver = (self._hosts[self._vxlan.hosts[port]] for port in (came_in, goes_out))
         group = self._vxlan.group
         source = sender.plan.unicast_for(group)
@@ -113,7 +113,7 @@ class VxlanSwitch(Switch):
             port=self._vxlan.port,
             hops=hops,
             kinds=kinds_of(FrameKind.MULTICAST if to_many else FrameKind.UNICAST, hops),
-            sizes=(HEADERS[group.version],),
+            sizes=(HEADERS[group.version] + size,),
         )
         leaves_by = sender if to_many else self._paths.leaves_by(sender, receiver.name, group.version)
         first = self._paths.first_step(leaves_by, kind)
@@ -162,6 +162,13 @@ class VxlanSwitch(Switch):
         if frozenset((came_in, goes_out)) not in self._known:
             return self._passes_to_many(came_in, goes_out)
         return self.carries(came_in, goes_out, to_many=False)
+
+    def forwards(self, came_in: str, goes_out: str, kind: DatagramType) -> bool:
+        """Return whether the filters permit a datagram, and the underlay carries packets of its size."""
+        if not super().forwards(came_in, goes_out, kind):
+            return False
+        to_many = FrameKind.UNICAST not in kind.kinds or frozenset((came_in, goes_out)) not in self._known
+        return self.carries(came_in, goes_out, to_many=to_many, size=max(kind.sizes))
 
     def exits(self, port: str, group: Address, source: Address) -> Iterator[LinkEnd]:
         """Yield the links on which the VXLAN forwards a multicast or broadcast datagram received

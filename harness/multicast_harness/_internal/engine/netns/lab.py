@@ -176,9 +176,8 @@ class Lab:
             self._joining.join_vxlans()
         self._devices.start(frozenset(switch.name for switch in self._plan.switches) - carriers)
         self._devices.announce_over_vxlans()
-        self._loop.wait_for(
-            self._devices.queriers_settled, _SETTLE_LIMIT_S, self._devices.describe_pending_queriers
-        )
+        limit_s = _SETTLE_LIMIT_S + self._devices.longest_start_delay_s()
+        self._loop.wait_for(self._devices.queriers_settled, limit_s, self._devices.describe_pending_queriers)
         # Let the first queries propagate before any join, so that the set of responders is deterministic.
         self._propagate_frames()
         learning_s = self._joining.join_all()

@@ -313,6 +313,11 @@ class Devices:
         up = (self._helpers.queriers[key] for key in self._at_start() if self._plan.host(key[1]).up)
         return all(querier.is_settled for querier in up)
 
+    def longest_start_delay_s(self) -> float:
+        """Return the longest real time for which a querier on a host listens before its first query."""
+        queriers = (self._plan.host(name).querier[dialect] for dialect, name in self._at_start())
+        return max((querier.config.start_delay_s for querier in queriers), default=0.0) / self._plan.speed
+
     def describe_pending_queriers(self) -> str:
         """Describe the hosts that have not sent a query yet, for use in a timeout message."""
         silent = [key[1] for key in self._at_start() if not self._helpers.queriers[key].is_settled]

@@ -38,6 +38,13 @@ REAL_HOP_S = 0.0006
 
 The value was measured with corosync 3.1.7 on a single machine under load.
 """
+_DOWNLIST_BYTES = 1568
+"""The size of the list of departed nodes that each member sends in a new ring (exec/cpg.c).
+
+The list has room for 384 nodes, and follows the votes. A path that drops full-sized packets therefore
+stalls every new ring, however small the application's messages are.
+"""
+_DOWNLIST_PREFIX = b"downlist"
 _LEAVE_S = 0.4
 """The longest time for which a stopping node waits for the ring to deliver its last message."""
 
@@ -130,11 +137,14 @@ class ClusterNode:
         )
         self.config = config
         own = config.nodes.index(config.own) + 1
+        capacity = payload_capacity(config.net_mtu, config.own.version)
+        self._downlist = _DOWNLIST_PREFIX.ljust(min(_DOWNLIST_BYTES, capacity), b"\0")
+        """A stand-in for the largest packet of the list of departed nodes."""
         self.totem = TotemNode(
             own,
             scale_for_hop_time(config.ring, config.hop_s),
             synchronises=quorum is not None,
-            packer=Packer(payload_capacity(config.net_mtu, config.own.version)),
+            packer=Packer(capacity),
         )
         self._quorum = quorum
         self._quorum_due_s = self._leaves_s = math.inf
@@ -290,6 +300,8 @@ class ClusterNode:
             results += self.totem.send_urgent(message, now)
         if self.totem.is_paused and self._is_in_ring and not quorum.service.is_synchronising:
             self.on_change()
+            if len(self.totem.members) > 1:
+                results += self.totem.send_urgent(self._downlist, now)
             results += self.totem.resume(now)
         self._quorum_due_s = min(quorum.service.due_s, self._leaves_s)
         self._apply_effects(results, now, done)
@@ -311,6 +323,8 @@ class ClusterNode:
                     self.on_change()
                     self._quorum.deliver(effect.sender, effect.data, now)
                     self._has_quorum_input = True
+                case ring.Delivered() if effect.data.startswith(_DOWNLIST_PREFIX):
+                    pass
                 case ring.Delivered():
                     done += self.application.receive(effect)
                 case ring.SendToAll():

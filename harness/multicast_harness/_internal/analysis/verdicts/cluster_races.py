@@ -1,0 +1,165 @@
+"""Assumptions for passes of the built-in cluster node that a race or a small delay could reverse.
+
+The built-in node follows corosync's protocol, but not the order in which real processes handle simultaneous
+messages. The margins in this module come from the benchmark ``agreement.format_agreement``.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from itertools import pairwise
+
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import ClusterLink, ClusterLost
+from multicast_harness._internal.analysis.verdicts.availability import Availability, Period, clipped
+from multicast_harness._internal.analysis.verdicts.host_load import end_time_s
+from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
+from multicast_harness._internal.analysis.verdicts.outages import evaluate_with_outages
+from multicast_harness._internal.analysis.verdicts.random_outcomes import HEAVY_LOSS, lossy_periods
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.plan.types.impairment import FrameKind
+from multicast_harness._internal.plan.types.model import Expectation, ExpectCluster
+from multicast_harness._internal.plan.types.tools import PlanTool
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.site.cluster import Transport
+
+_DETECTION_TOKENS = 2.2
+"""The token timeout plus the default consensus timeout, in token timeouts."""
+_MARGIN_TOKENS = 0.3
+"""The time by which corosync's events differ from those of the built-in node, in token timeouts."""
+_REASONS = {
+    "unstable-ring": "the nodes keep forming new rings, and races decide when corosync forms each ring and "
+    "which nodes it excludes",
+    "lossy-link": "random loss decides when corosync loses its token or a link",
+    "event-time": "the result changes if corosync reacts slightly sooner or later, or needs a second attempt "
+    "to merge its rings",
+}
+
+
+class ClusterRaces:
+    """Finds the races on which the verdicts about one cluster depend."""
+
+    def __init__(self, history: History, cluster: PlanTool) -> None:
+        assert isinstance(cluster, PlanCorosync)
+        self._history = history
+        self._cluster = cluster
+        availability = Availability(history, cluster)
+        self._rings = [availability.rings(node) for node in cluster.hosts]
+        self._detection_s = _DETECTION_TOKENS * cluster.token_s
+        self._margin_s = _MARGIN_TOKENS * cluster.token_s
+        records = (*history.clusters.records, *history.tools.knet.records)
+        self._events = [record for record in records if record.tool == cluster.number]
+
+    def assumptions(self, verdict: Verdict) -> Iterator[Assumption]:
+        """Yield an assumption for the first race that could reverse a pass."""
+        expectation = verdict.expectation
+        from_s, until_s = _start_time_s(expectation), end_time_s(expectation)
+        window = (from_s - self._margin_s, until_s)
+        if clipped(self._unstable_periods(), *window) and not _holds_without_stable_ring(expectation):
+            subject = "unstable-ring"
+        elif clipped(self._lossy_periods(), *window):
+            subject = "lossy-link"
+        elif isinstance(expectation, ExpectCluster) and (
+            self._is_near_event(expectation) or self._is_near_pause_bound(expectation, verdict)
+        ):
+            subject = "event-time"
+        else:
+            return
+        reason = f'{_REASONS[subject]}; confirm the result with "tool: system"'
+        file = str(self._history.plan.file)
+        yield AssumptionCode.BUILT_IN_PROGRAM.assumption(file=file, reason=reason, subject=subject)
+
+    def _unstable_periods(self) -> Iterator[Period]:
+        """Yield the periods in which a node fails to merge with a peer that it can partly reach.
+
+        Such a node forms the same incomplete ring again. After a clean split, it forms that ring only once.
+        """
+        for rings in self._rings:
+            split_s = 0.0
+            for ((_, ended_s), before), ((formed_s, until_s), members) in pairwise(rings):
+                if len(before) == len(self._cluster.hosts):
+                    split_s = formed_s - self._detection_s
+                elif members == before and ended_s == formed_s:
+                    yield split_s, until_s + self._cluster.token_s
+
+    def _lossy_periods(self) -> Iterator[Period]:
+        """Yield the periods of random loss that is heavy, or that has disturbed the cluster in this run."""
+        failures_s = []
+        for event in self._events:
+            is_link_failure = isinstance(event, ClusterLink) and not event.up
+            if is_link_failure or (isinstance(event, ClusterLost) and event.at_s > self._cluster.token_s):
+                failures_s.append(event.at_s)
+        for impairment, from_s, until_s in lossy_periods(self._history.plan):
+            if impairment.kind in {FrameKind.IGMP, FrameKind.MLD}:
+                continue
+            is_heavy = impairment.effective_loss >= HEAVY_LOSS
+            if is_heavy or any(from_s <= at_s <= until_s for at_s in failures_s):
+                yield from_s, until_s + self._detection_s
+
+    def _delay_s(self, from_s: float, until_s: float) -> float:
+        """Return the time by which corosync can be late with the events of a period.
+
+        If nodes join a ring, its first commit token is often lost, which costs one token timeout. Kronosnet
+        nodes avoid this at the start, because each has formed its own ring before the links come up.
+        """
+        longest_s = self._cluster.token_s + self._margin_s
+        earliest_s = from_s - longest_s
+        if self._cluster.transport is Transport.KNET:
+            earliest_s = max(earliest_s, self._cluster.start_s + self._detection_s)
+        for rings in self._rings:
+            for (_, before), ((formed_s, _), members) in pairwise(rings):
+                if earliest_s < formed_s <= until_s and not set(members) <= set(before):
+                    return longest_s
+        return self._margin_s
+
+    def _is_near_event(self, expectation: ExpectCluster) -> bool:
+        """Return whether the expectation fails if the events around its times occur sooner or later."""
+        shifted = [replace(expectation, at_s=at_s) for at_s in self._shifted_times_s(expectation.at_s)]
+        if expectation.new_rings is not None:
+            shifted += [
+                replace(expectation, since_s=at_s) for at_s in self._shifted_times_s(expectation.since_s)
+            ]
+        return any(evaluate_with_outages(self._history, item).status is Status.FAILED for item in shifted)
+
+    def _shifted_times_s(self, at_s: float) -> Iterator[float]:
+        """Yield the times whose state corosync could have at ``at_s``. No event moves across a step."""
+        earliest_s = max(at_s - self._delay_s(at_s, at_s), 0.0)
+        latest_s = min(at_s + self._margin_s, self._history.plan.duration_s - self._margin_s)
+        for action in self._history.plan.actions:
+            if action.at_s < at_s:
+                earliest_s = max(earliest_s, action.at_s)
+            else:
+                latest_s = min(latest_s, action.at_s - self._history.guard_s)
+        if any(earliest_s < event.at_s <= at_s for event in self._events):
+            yield earliest_s
+        if any(at_s < event.at_s <= latest_s for event in self._events):
+            yield latest_s
+
+    def _is_near_pause_bound(self, expectation: ExpectCluster, verdict: Verdict) -> bool:
+        if expectation.longest_pause_s is None or verdict.longest_pause_s is None:
+            return False
+        least_s, most_s = expectation.longest_pause_s
+        # A pause ends with a delivery, so its length also depends on the phase of the messages.
+        period_s = self._cluster.period_s
+        shortest_s = verdict.longest_pause_s - self._margin_s - period_s
+        delay_s = self._delay_s(expectation.since_s + self._cluster.token_s, expectation.at_s)
+        return max(shortest_s, 0.0) < least_s or verdict.longest_pause_s + delay_s + period_s > most_s
+
+
+def _start_time_s(expectation: Expectation) -> float:
+    """Return the start of the period that an expectation about a cluster evaluates."""
+    if not isinstance(expectation, ExpectCluster):
+        return 0.0
+    if expectation.new_rings is None and expectation.longest_pause_s is None and expectation.fenced is None:
+        return expectation.at_s
+    return expectation.since_s
+
+
+def _holds_without_stable_ring(expectation: Expectation) -> bool:
+    """Return whether an expectation requires no more than a split ring and the state of the links."""
+    if not isinstance(expectation, ExpectCluster) or expectation.whole:
+        return False
+    state = (expectation.members, expectation.quorate, expectation.device_votes)
+    history = (expectation.new_rings, expectation.longest_pause_s, expectation.fenced)
+    return all(part is None for part in (*state, *history))

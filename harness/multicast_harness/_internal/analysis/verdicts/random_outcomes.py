@@ -1,0 +1,279 @@
+"""Assumptions for predicted passes that other random numbers could reverse.
+
+A prediction draws each random value once: which frames a link loses, when a host answers a query, and in
+which order hosts join. The rules in this module read the records of that one run, and simulate nothing.
+"""
+
+from __future__ import annotations
+
+import math
+from bisect import bisect_right
+from collections.abc import Iterator
+from dataclasses import dataclass
+from functools import cached_property
+from itertools import product
+
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import Igmp, TableUpdate
+from multicast_harness._internal.analysis.verdicts.pairs import Pair, select
+from multicast_harness._internal.analysis.verdicts.vendor_defaults import Domain, Evaluated
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.net.protocols.causes import CauseKind
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.snooping_config import GroupLimit, RelayTo, SnoopingConfig
+from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
+from multicast_harness._internal.plan.types.model import (
+    End,
+    Expectation,
+    ExpectDelivery,
+    ExpectHeal,
+    ExpectQueries,
+    ExpectReport,
+    ExpectStop,
+    Plan,
+)
+from multicast_harness._internal.plan.types.tools import PlanTool
+from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams
+
+HEAVY_LOSS = 0.05
+"""The loss from which the retransmissions of a protocol fail often enough to matter in a short run."""
+_SIGMAS = 3.0
+_MAX_TRACED_PAIRS = 48
+_DEFAULT_RESPONSE_S = 10.0
+_REASONS = {
+    "loss": "a link drops datagrams at random, and the expectation leaves too little margin for that",
+    "lost-reports": "a link drops queries or reports at random",
+    "response-time": "hosts answer queries after a random delay, which can move a change of the snooping "
+    "tables across a time in the expectation",
+    "suppression": "the host that answers a query first suppresses the reports of the others, so a switch "
+    "learns a random subset of the members",
+    "join-order": "a switch has reached its group limit, and the order of simultaneous joins decides which "
+    "groups it learns",
+}
+
+
+def lossy_periods(plan: Plan) -> Iterator[tuple[Impairment, float, float]]:
+    """Yield each impairment that drops frames at random, with its start and end."""
+    changes = [(0.0, plan.impaired), *((action.at_s, action.impaired) for action in plan.actions)]
+    next_change_s: dict[End, float] = {}
+    for at_s, ends in reversed(changes):
+        for end in ends:
+            for impairment in end.impairments:
+                if 0 < impairment.effective_loss < 1:
+                    yield impairment, at_s, next_change_s.get(end.end, math.inf)
+            next_change_s[end.end] = at_s
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Response:
+    """A table change that follows from the response to a query, and the earliest time at which it can."""
+
+    update: TableUpdate
+    earliest_s: float
+
+
+class RandomOutcomes:
+    """Finds the random values on which the verdicts of one prediction depend."""
+
+    def __init__(self, history: History) -> None:
+        self._history = history
+        self._plan = history.plan
+        self._losses = tuple(lossy_periods(self._plan))
+        self._configurations: list[tuple[str, SnoopingConfig]] = []
+        """Every snooping configuration of the run, with the name of its switch."""
+        for switch in self._plan.switches:
+            self._configurations += [(switch.name, config) for config in switch.behaviour.values()]
+        for action in self._plan.actions:
+            self._configurations += [(action.target, config) for config in action.behaviour.values()]
+
+    def assumptions(
+        self, expectation: Expectation, tool: PlanTool | None, evaluated: Evaluated, domains: list[Domain]
+    ) -> Iterator[Assumption]:
+        """Yield an assumption for each kind of random value that could reverse a pass."""
+        causes = []
+        if self._depends_on_loss(expectation, tool, evaluated):
+            causes.append("loss")
+        for domain in domains:
+            if self._depends_on_lost_reports(expectation, evaluated, domain):
+                causes.append("lost-reports")
+            if self._depends_on_join_order(evaluated, domain):
+                causes.append("join-order")
+            causes += self._response_races(expectation, evaluated, domain)
+        for cause in dict.fromkeys(causes):
+            reason = f"{_REASONS[cause]}; another seed or a lab can give another result"
+            yield AssumptionCode.RANDOM_OUTCOME.assumption(
+                file=str(self._plan.file), reason=reason, cause=cause
+            )
+
+    # --- random loss ----------------------------------------------------------------------------------------
+
+    def _depends_on_loss(self, expectation: Expectation, tool: PlanTool | None, evaluated: Evaluated) -> bool:
+        if tool is not None and tool.program == "corosync":  # Totem retransmits lost messages
+            return False
+        periods = [(from_s, until_s) for _, from_s, until_s in self._losses]
+        if any(config.storm_control for _, config in self._configurations):
+            periods.append((0.0, math.inf))
+        # The path of a datagram can change within a period, so both of its ends are traced.
+        times_s: set[float] = set()
+        for from_s, until_s in periods:
+            if from_s < evaluated.until_s and evaluated.from_s < until_s:
+                times_s |= {max(from_s, evaluated.from_s), min(until_s, evaluated.until_s)}
+        if not times_s:
+            return False
+        pairs = [pair for pair in self._pairs(expectation, tool) if not _has_margin(expectation, pair)]
+        if len(pairs) > _MAX_TRACED_PAIRS:
+            return True
+        return any(self._is_random(pair, at_s, evaluated) for pair, at_s in product(pairs, times_s))
+
+    def _pairs(self, expectation: Expectation, tool: PlanTool | None) -> Iterator[Pair]:
+        if (subject := getattr(expectation, "subject", None)) is not None:
+            yield from select(self._history, subject).pairs
+        if tool is None:
+            return
+        for stream in tool.answers():
+            for sender, receiver in product(stream.senders, stream.receivers):
+                flow = self._history.flow(stream.number, sender)
+                if sender != receiver and flow.count:
+                    part = (flow.heard.get(receiver, bytes(flow.count)), 0, flow.count)
+                    yield Pair(
+                        stream=stream, sender=sender, receiver=receiver, parts=(part,), judged=flow.count
+                    )
+
+    def _is_random(self, pair: Pair, at_s: float, evaluated: Evaluated) -> bool:
+        """Return whether the delivery of the evaluated datagram before or after ``at_s`` is random."""
+        from multicast_harness._internal.analysis.explanation import explain  # noqa: PLC0415  most links lose nothing
+
+        number = pair.stream.sequence_at(at_s)
+        for sent_s in map(pair.stream.sent_at, (number - 1, number)):
+            if evaluated.from_s <= sent_s < evaluated.until_s:
+                trace = explain(self._history, pair.stream, pair.sender, pair.receiver, sent_s)
+                if trace.stopped_at is None and not trace.passes:
+                    return True
+        return False
+
+    def _depends_on_lost_reports(
+        self, expectation: Expectation, evaluated: Evaluated, domain: Domain
+    ) -> bool:
+        kinds = {FrameKind.ALL, FrameKind.MULTICAST, FrameKind.LAST_HOP, FrameKind(domain.dialect.value)}
+        for impairment, from_s, until_s in self._losses:
+            is_heavy = impairment.effective_loss >= HEAVY_LOSS and impairment.larger_than is None
+            end_s = min(until_s, evaluated.until_s)
+            if not is_heavy or impairment.kind not in kinds or from_s >= end_s:
+                continue
+            if isinstance(expectation, ExpectQueries):
+                return bool(domain.queriers)
+            # A lost message matters once a step needs a new entry, or an old entry can have expired.
+            has_step = any(from_s < action.at_s < end_s for action in domain.actions)
+            for switch in domain.switches.values():
+                can_expire = any(
+                    0 < item.membership_interval_s < evaluated.until_s for item in switch.configs
+                )
+                if switch.snoops and (has_step or can_expire):
+                    return True
+        return False
+
+    # --- snooping tables ------------------------------------------------------------------------------------
+
+    def _depends_on_join_order(self, evaluated: Evaluated, domain: Domain) -> bool:
+        """Return whether groups compete for a table that is too small."""
+        plan = self._plan
+        if not domain.groups:
+            return False
+        groups = {stream.group for stream in (*plan.streams, *all_reply_streams(plan))}
+        for host in plan.hosts:
+            groups.update(host.own_groups)
+        count = sum(Dialect.of(group) is domain.dialect for group in groups)
+        for name, config in self._configurations:
+            is_exceeded = any(
+                0 < limit < count for limit in (config.most_groups, config.most_groups_per_port)
+            )
+            refuses = config.dialect is domain.dialect and config.above_most_groups is GroupLimit.REFUSE
+            if is_exceeded and refuses and config.snooping and _is_relevant(name, evaluated, domain):
+                return True
+        return False
+
+    def _response_races(
+        self, expectation: Expectation, evaluated: Evaluated, domain: Domain
+    ) -> Iterator[str]:
+        groups = set(map(str, domain.groups))
+        responses = [response for response in self._responses if response.update.group in groups]
+        if not responses:
+            return
+        delay_s = max((querier.max_response_s for querier in domain.queriers), default=_DEFAULT_RESPONSE_S)
+        checked_rounds = set()
+        for response in responses:
+            update, latest_s = response.update, response.earliest_s + delay_s
+            if update.at_s > latest_s or response.earliest_s > evaluated.until_s:
+                continue
+            if not _is_relevant(update.switch, evaluated, domain):
+                continue
+            if any(response.earliest_s < at_s < latest_s for at_s in _deadlines_s(expectation, evaluated)):
+                yield "response-time"
+            query_round = (update.switch, update.group, latest_s)
+            if update.present and query_round not in checked_rounds:
+                checked_rounds.add(query_round)
+                configs = domain.switches[update.switch].configs
+                may_suppress = any(
+                    item.floods_reports or item.relay_reports_to is RelayTo.ALL for item in configs
+                )
+                if may_suppress and self._lacks_member(update, max(latest_s, evaluated.from_s)):
+                    yield "suppression"
+
+    @cached_property
+    def _responses(self) -> list[_Response]:
+        """The member entries that appear after a query, or that expire after the last response to one."""
+        steps_s = {action.at_s for action in self._plan.actions}
+        responses = []
+        for switch in self._plan.switches:
+            queries_s: list[float] = []
+            for event in self._history.switches.until(switch.name, math.inf):
+                if isinstance(event, Igmp) and event.what == "query" and not event.group:
+                    queries_s.append(event.at_s)
+                if not isinstance(event, TableUpdate) or event.at_s <= 0 or event.at_s in steps_s:
+                    continue
+                if event.cause.kind is CauseKind.MEMBER_AGED:
+                    age_s = switch.behaviour[Dialect(event.protocol)].membership_interval_s
+                elif event.cause.kind is CauseKind.REPORT:
+                    age_s = 0.0
+                else:
+                    continue
+                if count := bisect_right(queries_s, event.at_s - age_s):
+                    responses.append(_Response(update=event, earliest_s=queries_s[count - 1] + age_s))
+        return responses
+
+    def _lacks_member(self, learned: TableUpdate, at_s: float) -> bool:
+        """Return whether a switch has still not relearned a port that it lost without a leave."""
+        is_missing: dict[str, bool] = {}
+        for event in self._history.switches.until(learned.switch, at_s):
+            if isinstance(event, TableUpdate) and event.group == learned.group:
+                has_left = event.cause.kind in {CauseKind.FAST_LEAVE, CauseKind.LEAVE_UNANSWERED}
+                is_missing[event.port] = not (event.present or has_left)
+        return any(is_missing.values()) and not all(is_missing.values())
+
+
+def _is_relevant(switch: str, evaluated: Evaluated, domain: Domain) -> bool:
+    return switch in domain.switches and (domain.switches[switch].on_path or switch in evaluated.inspected)
+
+
+def _deadlines_s(expectation: Expectation, evaluated: Evaluated) -> tuple[float, ...]:
+    """Return the times at which the requirement of an expectation changes."""
+    if isinstance(expectation, ExpectHeal):
+        return expectation.by_s, evaluated.until_s
+    if isinstance(expectation, ExpectStop):
+        return expectation.earliest_s, expectation.latest_s
+    return evaluated.from_s, evaluated.until_s
+
+
+def _has_margin(expectation: Expectation, pair: Pair) -> bool:
+    """Return whether a pair's loss is so far inside the expected range that any other sample is too."""
+    if isinstance(expectation, ExpectDelivery):
+        least, most = expectation.loss_at_least, expectation.loss_at_most
+    elif isinstance(expectation, ExpectReport) and expectation.loss is not None:
+        least, most = expectation.loss
+    else:
+        return False
+    # The added datagrams keep the deviation above zero if none or all were lost (Agresti and Coull).
+    count = pair.judged + 4
+    loss = (pair.missing() + 2) / count
+    margin = _SIGMAS * math.sqrt(loss * (1 - loss) / count)
+    return least <= max(loss - margin, 0.0) and min(loss + margin, 1.0) <= most
