@@ -25,7 +25,7 @@ from multicast_harness._internal.analysis.verdicts.host_load import (
     describe_queue_overflow,
     describe_token_timeout,
     end_time_s,
-    lateness_s,
+    longest_delay_s,
     losses,
     relax_timing,
     scheduling_delay,
@@ -42,6 +42,7 @@ from multicast_harness._internal.analysis.verdicts.pairs import Violation
 from multicast_harness._internal.analysis.verdicts.queries import evaluate_queries
 from multicast_harness._internal.analysis.verdicts.reports import evaluate_report
 from multicast_harness._internal.analysis.verdicts.silence import evaluate_silence
+from multicast_harness._internal.analysis.verdicts.stalls import describe_cluster_stall
 from multicast_harness._internal.analysis.verdicts.switch_tables import evaluate_tables, evaluated_protocols
 from multicast_harness._internal.analysis.verdicts.timing import evaluate_recovery, evaluate_stop
 from multicast_harness._internal.plan.types.model import (
@@ -214,24 +215,26 @@ def _host_interference(history: History, expectation: Expectation, finding: Find
         case Status.PASSED:
             return losses(history, until_s, finding.receivers) if finding.rests_on_absence else ""
         case Status.FAILED:
-            receivers = None if isinstance(expectation, ExpectTables) else finding.receivers
-            if finding.only_lost and (lost := losses(history, until_s, receivers)):
-                return lost
-            slack_s = lateness_s(history, until_s)
-            if (
-                slack_s
-                and _find(history, relax_timing(expectation, slack_s), slack_s).status is not Status.FAILED
-            ):
-                return scheduling_delay(slack_s)
-            if not slack_s or not finding.only_lost:
-                return ""
-            return describe_queue_overflow(history, slack_s) or describe_token_timeout(
-                history, expectation, slack_s
+            return describe_cluster_stall(history, until_s) or _load_behind_failure(
+                history, expectation, finding
             )
         case Status.INCONCLUSIVE:
             return ""
         case _:
             assert_never(finding.status)
+
+
+def _load_behind_failure(history: History, expectation: Expectation, finding: Finding) -> str:
+    until_s = end_time_s(expectation)
+    receivers = None if isinstance(expectation, ExpectTables) else finding.receivers
+    if finding.only_lost and (lost := losses(history, until_s, receivers)):
+        return lost
+    slack_s = longest_delay_s(history, until_s)
+    if slack_s and _find(history, relax_timing(expectation, slack_s), slack_s).status is not Status.FAILED:
+        return scheduling_delay(slack_s)
+    if not slack_s or not finding.only_lost:
+        return ""
+    return describe_queue_overflow(history, slack_s) or describe_token_timeout(history, expectation, slack_s)
 
 
 def _wrong(first: Violation) -> OffendingDatagram:
