@@ -43,7 +43,7 @@ from multicast_harness._internal.plan.types.model import Action, Plan
 from multicast_harness._internal.plan.types.outages import find_cluster_stops
 from multicast_harness._internal.plan.workloads.connections import plan_connections
 from multicast_harness._internal.plan.workloads.programs import plan_programs
-from multicast_harness._internal.plan.workloads.shared_sockets import check_ports
+from multicast_harness._internal.plan.workloads.shared_sockets import check_ports, check_server_ports
 from multicast_harness._internal.plan.workloads.tool_runs import ended_by_s, finish_tools, plan_tools
 from multicast_harness._internal.plan.workloads.traffic import (
     NO_END_S,
@@ -119,6 +119,7 @@ def build(
     network = network if union is None else union.network
     check_steps(actions, vxlans, mistakes)
     check_ports(network.hosts, drafts.all, tools_found, timeline.joiners, mistakes)
+    check_server_ports(drafts.all, tools_found, mistakes)
     expectations = Expectations(variant, names, network, moments, mistakes, programs)
     expectations.outages = find_cluster_stops(actions)
     expectations.connections = plan_connections(scenario, names, moments, mistakes)

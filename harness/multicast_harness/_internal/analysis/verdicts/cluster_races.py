@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
-from itertools import pairwise
+from itertools import pairwise, product
 
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import ClusterLink, ClusterLost
@@ -22,7 +22,6 @@ from multicast_harness._internal.plan.types.impairment import FrameKind
 from multicast_harness._internal.plan.types.model import Expectation, ExpectCluster
 from multicast_harness._internal.plan.types.tools import PlanTool
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.site.cluster import Transport
 
 _DETECTION_TOKENS = 2.2
 """The token timeout plus the default consensus timeout, in token timeouts."""
@@ -31,6 +30,8 @@ _MARGIN_TOKENS = 0.3
 _REASONS = {
     "unstable-ring": "the nodes keep forming new rings, and races decide when corosync forms each ring and "
     "which nodes it excludes",
+    "stalled-ring": "a new ring delivers no messages, and a race decides whether corosync counts its votes "
+    "before it stalls",
     "lossy-link": "random loss decides when corosync loses its token or a link",
     "event-time": "the result changes if corosync reacts slightly sooner or later, or needs a second attempt "
     "to merge its rings",
@@ -44,8 +45,8 @@ class ClusterRaces:
         assert isinstance(cluster, PlanCorosync)
         self._history = history
         self._cluster = cluster
-        availability = Availability(history, cluster)
-        self._rings = [availability.rings(node) for node in cluster.hosts]
+        self._availability = Availability(history, cluster)
+        self._rings = [self._availability.rings(node) for node in cluster.hosts]
         self._detection_s = _DETECTION_TOKENS * cluster.token_s
         self._margin_s = _MARGIN_TOKENS * cluster.token_s
         records = (*history.clusters.records, *history.tools.knet.records)
@@ -56,8 +57,12 @@ class ClusterRaces:
         expectation = verdict.expectation
         from_s, until_s = _start_time_s(expectation), end_time_s(expectation)
         window = (from_s - self._margin_s, until_s)
-        if clipped(self._unstable_periods(), *window) and not _holds_without_stable_ring(expectation):
+        # A node that cannot form a ring on its own may still join one if a peer's message arrives first.
+        is_split_certain = _requires_only_split(expectation) and all(self._rings)
+        if clipped(self._unstable_periods(), *window) and not is_split_certain:
             subject = "unstable-ring"
+        elif clipped(self._stalled_periods(), *window) and _depends_on_membership(expectation):
+            subject = "stalled-ring"
         elif clipped(self._lossy_periods(), *window):
             subject = "lossy-link"
         elif isinstance(expectation, ExpectCluster) and (
@@ -83,6 +88,15 @@ class ClusterRaces:
                 elif members == before and ended_s == formed_s:
                     yield split_s, until_s + self._cluster.token_s
 
+    def _stalled_periods(self) -> Iterator[Period]:
+        """Yield the lifetime of each ring that never delivers a message, although it has time to do so."""
+        shortest_s = self._detection_s + self._availability.regular_s
+        for node, rings in zip(self._cluster.hosts, self._rings, strict=True):
+            for ((formed_s, until_s), members), pause in product(rings, self._availability.pauses[node]):
+                is_silent = pause[0] <= formed_s and until_s <= pause[1]
+                if is_silent and len(members) > 1 and until_s - formed_s > shortest_s:
+                    yield formed_s, pause[1]
+
     def _lossy_periods(self) -> Iterator[Period]:
         """Yield the periods of random loss that is heavy, or that has disturbed the cluster in this run."""
         failures_s = []
@@ -100,13 +114,10 @@ class ClusterRaces:
     def _delay_s(self, from_s: float, until_s: float) -> float:
         """Return the time by which corosync can be late with the events of a period.
 
-        If nodes join a ring, its first commit token is often lost, which costs one token timeout. Kronosnet
-        nodes avoid this at the start, because each has formed its own ring before the links come up.
+        If nodes join a ring, the first attempt often fails, which costs one token timeout.
         """
         longest_s = self._cluster.token_s + self._margin_s
         earliest_s = from_s - longest_s
-        if self._cluster.transport is Transport.KNET:
-            earliest_s = max(earliest_s, self._cluster.start_s + self._detection_s)
         for rings in self._rings:
             for (_, before), ((formed_s, _), members) in pairwise(rings):
                 if earliest_s < formed_s <= until_s and not set(members) <= set(before):
@@ -156,7 +167,15 @@ def _start_time_s(expectation: Expectation) -> float:
     return expectation.since_s
 
 
-def _holds_without_stable_ring(expectation: Expectation) -> bool:
+def _depends_on_membership(expectation: Expectation) -> bool:
+    if not isinstance(expectation, ExpectCluster):
+        return False
+    rings = (expectation.whole, expectation.members, expectation.new_rings)
+    votes = (expectation.quorate, expectation.device_votes, expectation.fenced)
+    return any(part is not None for part in (*rings, *votes))
+
+
+def _requires_only_split(expectation: Expectation) -> bool:
     """Return whether an expectation requires no more than a split ring and the state of the links."""
     if not isinstance(expectation, ExpectCluster) or expectation.whole:
         return False

@@ -207,7 +207,9 @@ class RandomOutcomes:
                 continue
             if not _is_relevant(update.switch, evaluated, domain):
                 continue
-            if any(response.earliest_s < at_s < latest_s for at_s in _deadlines_s(expectation, evaluated)):
+            if any(
+                response.earliest_s < at_s < latest_s for at_s in _deadlines_s(expectation, evaluated, update)
+            ):
                 yield "response-time"
             query_round = (update.switch, update.group, latest_s)
             if update.present and query_round not in checked_rounds:
@@ -255,8 +257,10 @@ def _is_relevant(switch: str, evaluated: Evaluated, domain: Domain) -> bool:
     return switch in domain.switches and (domain.switches[switch].on_path or switch in evaluated.inspected)
 
 
-def _deadlines_s(expectation: Expectation, evaluated: Evaluated) -> tuple[float, ...]:
-    """Return the times at which the requirement of an expectation changes."""
+def _deadlines_s(expectation: Expectation, evaluated: Evaluated, update: TableUpdate) -> tuple[float, ...]:
+    """Return the times of an expectation that a table change must not cross."""
+    if isinstance(expectation, ExpectDelivery) and expectation.loss_at_least == 0:
+        return (evaluated.from_s if update.present else evaluated.until_s,)
     if isinstance(expectation, ExpectHeal):
         return expectation.by_s, evaluated.until_s
     if isinstance(expectation, ExpectStop):

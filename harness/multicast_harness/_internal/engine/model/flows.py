@@ -264,9 +264,16 @@ class Flows:
 
         An empty name selects the datagrams that are sent to the multicast group.
         """
-        if not (name and self._is_filtered):
+        if not name:
             return flow.kind
-        return replace(flow.kind, destination=self._hosts[name].plan.unicast_for(flow.stream.group))
+        kind = flow.kind
+        egress = self.paths.leaves_by(flow.sender, name, kind.group.version)
+        if egress is not None and egress is not flow.sender:
+            # The socket is not bound, so the route decides the source address and the MTU.
+            kind = kind_of(flow.stream, egress.plan)
+        if not self._is_filtered:
+            return kind
+        return replace(kind, destination=self._hosts[name].plan.unicast_for(flow.stream.group))
 
     def _addressed(self, flow: _Flow) -> tuple[tuple[str, str], ...]:
         """Return a (destination, send error) pair for each destination of a sender's datagrams.
@@ -288,7 +295,8 @@ class Flows:
         routes, group, target = self.paths.routes, flow.stream.group, self._hosts[name].plan
         if routes is not None and group.version == 4 and routes.lacks_route(flow.sender.plan, target):
             return _NO_ROUTE
-        return "" if flow.sender.lets_out(flow.kind, target.unicast_for(group)) else _REFUSED
+        egress = self.paths.leaves_by(flow.sender, name, group.version) or flow.sender
+        return "" if egress.lets_out(self._kind_for(flow, name), target.unicast_for(group)) else _REFUSED
 
     def _classify_hosts(self, flow: _Flow, reached: Iterable[Reached], error: str) -> Reach:
         """Classify the hosts that a datagram reaches as socket receivers or as recipients of

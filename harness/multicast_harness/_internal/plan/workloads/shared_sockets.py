@@ -7,6 +7,7 @@ address, so it needs exclusive use of its UDP port. This module has no side effe
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator
+from itertools import product
 from typing import TYPE_CHECKING
 
 from multicast_harness._internal.plan.types.model import Cast, PlanHost, PlanStream
@@ -61,6 +62,21 @@ def check_ports(
                 f"{taken[host, port]} share; choose a different port"
             )
             mistakes.add(("traffic", name), message)
+
+
+def check_server_ports(
+    streams: Collection[PlanStream], tools: Iterable[PlanTool], mistakes: ErrorCollector
+) -> None:
+    """Check that no stream is received on the port of ssmpingd, which binds it for all addresses."""
+    for tool, stream in product(tools, streams):
+        if tool.program not in {"ssmping", "asmping"} or tool.version != stream.group.version:
+            continue
+        for host, port in tool.ports:
+            if port == stream.port and host in stream.receivers:
+                message = (
+                    f"port {port} on {host} is needed by ssmpingd; choose a different port for {stream.name}"
+                )
+                mistakes.add(("traffic", stream.name), message)
 
 
 def _needed(streams: Iterable[PlanStream], tools: Iterable[PlanTool]) -> Iterator[tuple[str, str, int]]:

@@ -26,7 +26,7 @@ from multicast_harness._internal.net.protocols.totem import effects as ring
 from multicast_harness._internal.net.protocols.totem.application import Application
 from multicast_harness._internal.net.protocols.totem.config import TotemConfig
 from multicast_harness._internal.net.protocols.totem.node import TotemNode
-from multicast_harness._internal.net.protocols.totem.packing import Packer, payload_capacity
+from multicast_harness._internal.net.protocols.totem.packing import Packer, fragment, payload_capacity
 from multicast_harness._internal.net.protocols.totem.transport import Transport, UdpTransport
 from multicast_harness._internal.net.wire import totem
 from multicast_harness._internal.net.wire.malformed import Malformed
@@ -138,7 +138,8 @@ class ClusterNode:
         self.config = config
         own = config.nodes.index(config.own) + 1
         capacity = payload_capacity(config.net_mtu, config.own.version)
-        self._downlist = _DOWNLIST_PREFIX.ljust(min(_DOWNLIST_BYTES, capacity), b"\0")
+        first_packet = next(fragment(bytes(_DOWNLIST_BYTES), capacity))
+        self._downlist = _DOWNLIST_PREFIX.ljust(len(first_packet), b"\0")
         """A stand-in for the largest packet of the list of departed nodes."""
         self.totem = TotemNode(
             own,

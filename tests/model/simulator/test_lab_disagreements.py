@@ -1,0 +1,163 @@
+"""Reduced cases in which the model passed an expectation that a lab failed, each with a harmless neighbour."""
+
+from pathlib import Path
+
+import pytest
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.build import build_all
+
+STREAM = "s: {group: 239.1.1.1, senders: n1, receivers: [n2, n3], rate: 10/s}"
+CLUSTER = "ring: {corosync: all, transport: udpu, token: 2s, messages: 1/s}"
+QUERIER = "querier: {query_interval: 20s, startup_interval: 20s, max_response: 4s}"
+
+
+def one_switch(switch="profile: class-d", third=""):
+    return (
+        f"switches: {{sw: {{{switch}}}}}, nodes: {{n1: {{on: sw}}, n2: {{on: sw}}, n3: {{on: sw, {third}}}}}"
+    )
+
+
+def verdict_of(network, traffic, expectation, timeline=""):
+    text = f"""
+        scenario: A reduced case
+        source: agreement.format_agreement
+        duration: 50s
+        network: {{{network}}}
+        traffic: {{{traffic}}}
+        timeline: [{timeline}]
+        expect: [{{{expectation}}}]
+    """
+    (plan,) = build_all(Path("case.scenario.yaml"), text=text)
+    (verdict,) = predict(plan).outcome.verdicts
+    return verdict
+
+
+def parameters_of_pass(verdict, code, name):
+    assert verdict.status is Status.PASSED, verdict.got
+    return [item.parameter(name) for item in verdict.assumptions if item.code is code]
+
+
+def random_causes(verdict):
+    return parameters_of_pass(verdict, AssumptionCode.RANDOM_OUTCOME, "cause")
+
+
+def races(verdict):
+    return parameters_of_pass(verdict, AssumptionCode.BUILT_IN_PROGRAM, "subject")
+
+
+@pytest.mark.parametrize(
+    ("expectation", "causes"),
+    [
+        ("to: n3, until: 1s, result: all", ["loss"]),
+        ("to: n3, result: {loss: {at_most: 10%}}", []),
+        ("to: n2, result: all", []),
+        ("to: n3, from: 31s, result: all", []),
+    ],
+)
+def test_random_loss_is_an_assumption_only_on_the_path_and_without_margin(expectation, causes):
+    network = one_switch(third="impair: {loss: 1%}")
+    verdict = verdict_of(network, STREAM, f"deliver: s, {expectation}", "{at: 30s, repair: n3}")
+    assert random_causes(verdict) == causes
+
+
+@pytest.mark.parametrize(("interval", "causes"), [("45s", ["lost-reports"]), ("260s", [])])
+def test_lost_reports_are_an_assumption_if_a_membership_can_expire(interval, causes):
+    switch = f"profile: class-c, membership_interval: {interval}, {QUERIER}"
+    network = one_switch(switch, "impair: {loss: 10%, only: igmp}")
+    assert random_causes(verdict_of(network, STREAM, "deliver: s, result: all")) == causes
+
+
+@pytest.mark.parametrize(("start", "causes"), [("23.9s", ["response-time"]), ("25s", [])])
+def test_window_that_starts_within_the_response_time_is_an_assumption(start, causes):
+    network = one_switch(f"profile: class-c, {QUERIER}")
+    timeline = "{at: 12s, link_down: n3}, {at: 13s, link_up: n3}"
+    assert (
+        random_causes(verdict_of(network, STREAM, f"deliver: s, from: {start}, result: all", timeline))
+        == causes
+    )
+
+
+@pytest.mark.parametrize(("version", "causes"), [(2, ["suppression"]), (3, [])])
+def test_report_suppression_behind_a_flooding_bridge_is_an_assumption(version, causes):
+    query = f"{{node: n1, query: {{version: {version}, max_response: 2s}}}}"
+    timeline = f"{{at: 15s, restart_switch: sw}}, {{at: 20s, forge: {query}}}"
+    expectation = "deliver: s, to: n2, from: 25s, result: all"
+    assert (
+        random_causes(verdict_of(one_switch("profile: linux-bridge"), STREAM, expectation, timeline))
+        == causes
+    )
+
+
+@pytest.mark.parametrize(("limit", "causes"), [(1, ["join-order"]), (2, [])])
+def test_join_order_is_an_assumption_above_the_group_limit(limit, causes):
+    network = one_switch(f"profile: class-c, most_groups_per_port: {limit}")
+    traffic = STREAM + ", other: {group: 239.1.1.2}"
+    assert random_causes(verdict_of(network, traffic, "deliver: s, result: all")) == causes
+
+
+@pytest.mark.parametrize(("mtu", "status"), [(1400, Status.FAILED), (1500, Status.PASSED)])
+def test_small_port_mtu_stalls_a_cluster_with_small_messages(mtu, status):
+    network = one_switch(third=f"port_mtu: {mtu}")
+    assert verdict_of(network, CLUSTER, "cluster: ring, at: 20s, longest_pause: 10s").status is status
+
+
+def test_quorum_of_a_stalled_ring_is_an_assumption():
+    verdict = verdict_of(one_switch(third="port_mtu: 1400"), CLUSTER, "cluster: ring, at: 6s, quorate: all")
+    assert races(verdict) == ["stalled-ring"]
+
+
+@pytest.mark.parametrize(
+    ("step", "expectation", "subjects"),
+    [
+        ("silence: {from: sw, to: n3}", "at: 40s, quorate: [n1, n2]", ["unstable-ring"]),
+        ("silence: {from: sw, to: n3}", "at: 40s, ring: split", []),
+        ("silence: {from: sw, to: n3}", "at: 8s, quorate: all", []),
+        ("partition: n3", "at: 40s, quorate: [n1, n2]", []),
+        ("partition: n3", "at: 14.6s, quorate: [n1, n2]", ["event-time"]),
+        ("partition: n3", "at: 1s, ring: whole", ["event-time"]),
+        ("partition: n3", "at: 40s, since: 5s, longest_pause: 6s", ["event-time"]),
+        ("partition: n3", "at: 40s, since: 5s, longest_pause: 10s", []),
+        ("impair: {from: sw, to: n3, loss: 5%}", "at: 20s, ring: whole", ["lossy-link"]),
+    ],
+)
+def test_cluster_race_is_an_assumption_only_where_it_decides(step, expectation, subjects):
+    verdict = verdict_of(one_switch(), CLUSTER, f"cluster: ring, {expectation}", f"{{at: 10s, {step}}}")
+    assert races(verdict) == subjects
+
+
+@pytest.mark.parametrize(("group", "causes"), [("'ff15::1'", ["ipv6-multicast"]), ("239.1.1.1", [])])
+def test_firewall_can_block_neighbour_discovery_of_a_multicast_cluster(group, causes):
+    network = one_switch(third="firewall: {ip6tables: [-P INPUT DROP, -A INPUT -p udp -j ACCEPT]}")
+    verdict = verdict_of(
+        network, f"ring: {{corosync: all, group: {group}}}", "cluster: ring, at: 9s, ring: whole"
+    )
+    assert parameters_of_pass(verdict, AssumptionCode.PERMANENT_NEIGHBOURS, "cause") == causes
+
+
+@pytest.mark.parametrize(("size", "result"), [(1200, "all"), (1300, "none")])
+def test_vxlan_underlay_drops_packets_above_its_mtu(size, result):
+    network = (
+        "switches: {sw: {profile: class-d, mtu: 1300}}, bridges: {br: {count: 2}}, "
+        "nodes: {h: {count: 2, on: sw}, n: {count: 2, on: [br1, br2]}}, "
+        "vxlans: {lan: {group: 239.0.0.5, endpoints: {h: br}}}"
+    )
+    traffic = f"s: {{group: 239.1.1.1, senders: n1, receivers: n2, size: {size}}}"
+    assert verdict_of(network, traffic, f"deliver: s, result: {result}").status is Status.PASSED
+
+
+def test_unicast_of_a_mesh_has_the_source_address_of_its_route():
+    network = """switches: {sw: {profile: class-d}}, nodes: {
+          n1: {nics: {eth0: {on: sw, address: 10.1.0.1/24}, eth1: {on: sw, address: 10.2.0.1/24}}, rp_filter: 1},
+          n2: {nics: {eth0: {on: sw, address: 10.1.0.2/24}, eth1: {on: sw, address: 10.2.0.2/24}}}}"""
+    traffic = "m: {mesh: [n1, n2.eth1], group: 239.1.1.1}"
+    assert verdict_of(network, traffic, "deliver: m, by: unicast, result: all").status is Status.PASSED
+
+
+def test_mesh_on_the_port_of_ssmpingd_is_rejected():
+    traffic = "m: {mesh: all, group: 239.1.1.1, port: %d}, ping: {ssmping: n1, server: n2, count: 2}"
+    assert verdict_of(one_switch(), traffic % 4400, "reports: ping, exit: 0").status is Status.PASSED
+    with pytest.raises(ScenarioError, match="4321"):
+        verdict_of(one_switch(), traffic % 4321, "reports: ping, exit: 0")
