@@ -84,7 +84,7 @@ def test_window_that_starts_within_the_response_time_is_an_assumption(start, cau
 def test_report_suppression_behind_a_flooding_bridge_is_an_assumption(version, causes):
     query = f"{{node: n1, query: {{version: {version}, max_response: 2s}}}}"
     timeline = f"{{at: 15s, restart_switch: sw}}, {{at: 20s, forge: {query}}}"
-    expectation = "deliver: s, to: n2, from: 25s, result: all"
+    expectation = "deliver: s, to: n2, from: 31s, result: all"
     assert (
         random_causes(verdict_of(one_switch("profile: linux-bridge"), STREAM, expectation, timeline))
         == causes
