@@ -70,7 +70,7 @@ def test_lost_reports_are_an_assumption_if_a_membership_can_expire(interval, cau
     assert random_causes(verdict_of(network, STREAM, "deliver: s, result: all")) == causes
 
 
-@pytest.mark.parametrize(("start", "causes"), [("23.9s", ["response-time"]), ("25s", [])])
+@pytest.mark.parametrize(("start", "causes"), [("16s", ["response-time"]), ("25s", [])])
 def test_window_that_starts_within_the_response_time_is_an_assumption(start, causes):
     network = one_switch(f"profile: class-c, {QUERIER}")
     timeline = "{at: 12s, link_down: n3}, {at: 13s, link_up: n3}"
@@ -161,3 +161,22 @@ def test_mesh_on_the_port_of_ssmpingd_is_rejected():
     assert verdict_of(one_switch(), traffic % 4400, "reports: ping, exit: 0").status is Status.PASSED
     with pytest.raises(ScenarioError, match="4321"):
         verdict_of(one_switch(), traffic % 4321, "reports: ping, exit: 0")
+
+
+@pytest.mark.parametrize(("interval", "causes"), [("23.5s", ["late-renewal"]), ("25s", [])])
+def test_membership_interval_near_the_query_interval_is_an_assumption(interval, causes):
+    network = one_switch(f"profile: class-c, membership_interval: {interval}, {QUERIER}")
+    assert random_causes(verdict_of(network, STREAM, "deliver: s, result: all")) == causes
+
+
+def test_split_is_an_assumption_if_an_unstable_ring_was_never_whole():
+    network = one_switch(third="impair: {loss: 100%, from: sw}")
+    assert races(verdict_of(network, CLUSTER, "cluster: ring, at: 30s, ring: split")) == ["unstable-ring"]
+
+
+@pytest.mark.parametrize(
+    ("timeline", "subjects"), [("{at: 20s, crash: n3}, {at: 26s, boot: n3}", ["event-time"]), ("", [])]
+)
+def test_message_loss_of_a_cluster_is_an_assumption_after_a_node_returns(timeline, subjects):
+    expectation = "reports: ring, by: unicast, loss: {at_most: 50%}"
+    assert races(verdict_of(one_switch(), CLUSTER, expectation, timeline)) == subjects

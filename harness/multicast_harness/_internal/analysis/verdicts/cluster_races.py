@@ -57,23 +57,24 @@ class ClusterRaces:
         expectation = verdict.expectation
         from_s, until_s = _start_time_s(expectation), end_time_s(expectation)
         window = (from_s - self._margin_s, until_s)
-        # A node that cannot form a ring on its own may still join one if a peer's message arrives first.
-        is_split_certain = _requires_only_split(expectation) and all(self._rings)
+        # Nodes that never manage to merge may still form one ring if they start in another order.
+        is_split_certain = _requires_only_split(expectation) and self._was_whole()
         if clipped(self._unstable_periods(), *window) and not is_split_certain:
             subject = "unstable-ring"
         elif clipped(self._stalled_periods(), *window) and _depends_on_membership(expectation):
             subject = "stalled-ring"
         elif clipped(self._lossy_periods(), *window):
             subject = "lossy-link"
-        elif isinstance(expectation, ExpectCluster) and (
-            self._is_near_event(expectation) or self._is_near_pause_bound(expectation, verdict)
-        ):
+        elif self._depends_on_event_times(verdict):
             subject = "event-time"
         else:
             return
         reason = f'{_REASONS[subject]}; confirm the result with "tool: system"'
         file = str(self._history.plan.file)
         yield AssumptionCode.BUILT_IN_PROGRAM.assumption(file=file, reason=reason, subject=subject)
+
+    def _was_whole(self) -> bool:
+        return any(len(members) == len(self._cluster.hosts) for _, members in self._rings[0])
 
     def _unstable_periods(self) -> Iterator[Period]:
         """Yield the periods in which a node fails to merge with a peer that it can partly reach.
@@ -110,6 +111,14 @@ class ClusterRaces:
             is_heavy = impairment.effective_loss >= HEAVY_LOSS
             if is_heavy or any(from_s <= at_s <= until_s for at_s in failures_s):
                 yield from_s, until_s + self._detection_s
+
+    def _depends_on_event_times(self, verdict: Verdict) -> bool:
+        expectation = verdict.expectation
+        if isinstance(expectation, ExpectCluster):
+            return self._is_near_event(expectation) or self._is_near_pause_bound(expectation, verdict)
+        # The message statistics depend on how long a node takes to return to the ring.
+        formed_s = self._cluster.start_s + 2 * self._detection_s
+        return self._delay_s(formed_s, end_time_s(expectation)) > self._margin_s
 
     def _delay_s(self, from_s: float, until_s: float) -> float:
         """Return the time by which corosync can be late with the events of a period.

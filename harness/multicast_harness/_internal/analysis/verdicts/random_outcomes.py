@@ -45,6 +45,8 @@ _REASONS = {
     "lost-reports": "a link drops queries or reports at random",
     "response-time": "hosts answer queries after a random delay, which can move a change of the snooping "
     "tables across a time in the expectation",
+    "late-renewal": "the membership interval is so close to the query interval that the random delay of a "
+    "response decides whether a membership expires",
     "suppression": "the host that answers a query first suppresses the reports of the others, so a switch "
     "learns a random subset of the members",
     "join-order": "a switch has reached its group limit, and the order of simultaneous joins decides which "
@@ -98,6 +100,8 @@ class RandomOutcomes:
                 causes.append("lost-reports")
             if self._depends_on_join_order(evaluated, domain):
                 causes.append("join-order")
+            if self._may_expire_before_renewal(evaluated, domain):
+                causes.append("late-renewal")
             causes += self._response_races(expectation, evaluated, domain)
         for cause in dict.fromkeys(causes):
             reason = f"{_REASONS[cause]}; another seed or a lab can give another result"
@@ -189,6 +193,18 @@ class RandomOutcomes:
             )
             refuses = config.dialect is domain.dialect and config.above_most_groups is GroupLimit.REFUSE
             if is_exceeded and refuses and config.snooping and _is_relevant(name, evaluated, domain):
+                return True
+        return False
+
+    def _may_expire_before_renewal(self, evaluated: Evaluated, domain: Domain) -> bool:
+        if not domain.groups:
+            return False
+        timers = {(querier.query_interval_s, querier.max_response_s) for querier in domain.queriers}
+        for (name, config), (interval_s, response_s) in product(self._configurations, timers):
+            timeout_s = config.membership_interval_s
+            is_marginal = 0 < timeout_s < evaluated.until_s and abs(timeout_s - interval_s) < response_s
+            is_active = config.snooping and config.dialect is domain.dialect
+            if is_marginal and is_active and _is_relevant(name, evaluated, domain):
                 return True
         return False
 
