@@ -108,6 +108,7 @@ WITHOUT_LAB = {
     "schema --json": 0,
     "profiles juniper-ex": 0,
     "kernel list": 5,
+    "image list": 5,
     "tools tools.pyz": 0,
     "listen --read query.pcap": 0,
     **{f"{name} --help": 0 for name in _COMMANDS},
@@ -131,6 +132,7 @@ ONLY_ON_LINUX = (
     "doctor",
     "mininet",
     "kernel build",
+    "image prepare folder:today",
     "collect",
     "listen lo",
     "omping 127.0.0.1",
@@ -291,7 +293,7 @@ def test_a_folder_has_one_lock_at_a_time(platform, tmp_path):
     (tmp_path / "run").mkdir()
     code = """\
 import os, pathlib
-from multicast_harness._internal.engine.runner.locks import try_lock
+from multicast_harness._internal.engine.locks import try_lock
 folder = pathlib.Path("run")
 first = try_lock(folder)
 second = try_lock(folder.absolute())

@@ -3,18 +3,26 @@
 from __future__ import annotations
 
 import json
+import math
 import os
 import re
 import subprocess
+import sys
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
+from functools import partial
 from itertools import count
 from pathlib import Path
 from typing import TypeVar
 
 from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import NodeReset, StepExecuted
+from multicast_harness._internal.analysis.observations.model import (
+    NodeReset,
+    ProgramExited,
+    ProgramStarted,
+    StepExecuted,
+)
 from multicast_harness._internal.analysis.observations.program_log import (
     describe_activity,
     format_status,
@@ -31,12 +39,14 @@ from multicast_harness._internal.engine.common.programs import (
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.captures import parse_port, resolve_ports
 from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT, TESTS_FOLDER, claim, name_of
+from multicast_harness._internal.engine.runner.images import prepare_images
 from multicast_harness._internal.engine.runner.limit_locations import check_supported
 from multicast_harness._internal.errors import HarnessError, HostError, LabError, Problem, ScenarioError
 from multicast_harness._internal.name_matching import resolve_name
 from multicast_harness._internal.plan.live_steps import LiveScenario, all_link_ends
 from multicast_harness._internal.plan.types.model import ExpectProgram, Origin, PlanHost
 from multicast_harness._internal.plan.types.programs import ProgramCheck
+from multicast_harness._internal.plan.workloads.images import ownership_assumptions, unused_install
 from multicast_harness._internal.reporting.results import Result, save_test_result
 from multicast_harness._internal.scenario.loader import LoadedVariant, load
 from multicast_harness._internal.scenario.model import Environment
@@ -86,6 +96,7 @@ class Node:
     ) -> Program:
         """Start a program in the background. Each argument is converted to a string.
 
+        Without arguments, the command of the node's image is started.
         ``env`` adds to the environment. ``files`` maps absolute paths to contents that only this node sees,
         and ``private`` lists directories that start empty on this node. The test fails if the program exits
         when the test has not stopped it or waited for it, unless ``may_exit`` is true. Raises
@@ -144,7 +155,15 @@ class Node:
             )
         return subprocess.CompletedProcess(list(request.argv), status, stdout, stderr)
 
+    @property
+    def _image(self) -> str:
+        return self._session.plan.host_at(self.name, math.inf).image
+
     def _request(self, argv: tuple[object, ...], env: Mapping[str, str] | None) -> StartProgram:
+        if not argv and self._image:
+            argv = self._session.images[self._image].command
+            if not argv:
+                raise TypeError(f"the image {self._image} has no command; pass the program and its arguments")
         if not argv or any(isinstance(argument, list | tuple) for argument in argv):
             raise TypeError('pass the program and each argument separately, as in start("sleep", "5")')
         words = tuple(
@@ -159,10 +178,11 @@ class Node:
     def _launch(self, request: StartProgram) -> Program:
         __tracebackhide__ = True
         session = self._session
-        named = variables_named_by(
-            request.argv, request.files.values(), session.settings.directory, session.withheld
-        )
-        request = replace(request, environment={**named, **request.environment})
+        if not self._image:
+            named = variables_named_by(
+                request.argv, request.files.values(), session.settings.directory, session.withheld
+            )
+            request = replace(request, environment={**named, **request.environment})
         session.request(request)
         self._requests[request.program] = request
         return Program(session, session.programs.latest(request.program, self.name))
@@ -225,7 +245,26 @@ class Lab:
             until_s=plan.duration_s,
         )
         defaults = Selector(History(self._session.records, plan)).assumptions(whole_test)
-        return (*plan.assumptions, *ignored, *defaults)
+        images = (*ownership_assumptions(plan), *self._unused_installs())
+        return tuple(dict.fromkeys((*plan.assumptions, *ignored, *defaults, *images)))
+
+    def _unused_installs(self) -> Iterator[Assumption]:
+        """Yield an assumption for each node that has not restarted its programs since an ``install`` step."""
+        plan = self._session.plan
+        last_installs = {action.target: action for action in plan.actions if action.image}
+        for node, install in last_installs.items():
+            running: set[str] = set()
+            started: set[str] = set()
+            for record in self._session.records:
+                if isinstance(record, StepExecuted) and record.text == install.text:
+                    started.clear()
+                elif isinstance(record, ProgramStarted) and record.host == node:
+                    running.add(record.program)
+                    started.add(record.program)
+                elif isinstance(record, ProgramExited) and record.host == node:
+                    running.discard(record.program)
+            if running - started or not started:
+                yield unused_install(plan, install, running - started)
 
     def do(self, *steps: str, **step: object) -> None:
         """Execute a timeline step now, as in ``do(link_down="n3")``. Raises StepError if it is invalid.
@@ -304,6 +343,7 @@ def open_lab(  # noqa: PLR0913  independent options
     allow_host_control: bool = False,
     environment: Environment | None = None,
     pcap: Iterable[str] = (),
+    on_progress: Callable[[str], None] | None = None,
 ) -> Iterator[Lab]:
     """Build the network of ``FILE[::VARIANT]``, and tear it down at the end of the ``with`` block.
 
@@ -313,6 +353,7 @@ def open_lab(  # noqa: PLR0913  independent options
     run folder is ``folder/.tests/name``, with a default name derived from the scenario. Programs can set this
     host's clock, reboot it or load kernel modules only if ``allow_host_control`` is true. ``environment``
     overrides the scenario's key of that name. ``pcap`` lists the ports to capture, as ``SWITCH:PORT``.
+    ``on_progress`` receives the progress of preparing an image, which is otherwise printed.
 
     Raises ScenarioError for an invalid file, and HostError if this host cannot run the lab. If the block
     raises an exception, the lab's state is added to the exception as a note. ``mcast report`` shows the
@@ -331,6 +372,8 @@ def open_lab(  # noqa: PLR0913  independent options
     check_supported(plan, chosen)
     chosen.check_host()
     chosen.check_tools(plan)
+    # A later step can install any of the images.
+    plan, images = prepare_images(plan, plan.images, on_progress or partial(print, file=sys.stderr))
     parent = Path(folder).absolute() / TESTS_FOLDER
     paths = (shared,) if isinstance(shared, str) else shared
     is_fixed = (environment or variant.scenario.environment) == "fixed"
@@ -338,7 +381,14 @@ def open_lab(  # noqa: PLR0913  independent options
     run_folder = claim(parent, name or name_of(plan, chosen.name))
     settings = replace(settings, output_limit=output_limit)
     session = Session(
-        live, plan, chosen, run_folder, settings, allow_host_control=allow_host_control, captures=captures
+        live,
+        plan,
+        chosen,
+        run_folder,
+        settings,
+        allow_host_control=allow_host_control,
+        captures=captures,
+        images=images,
     )
     lab = Lab(session, variant)
     with closing(session), _storing_result(lab, session):
