@@ -42,7 +42,7 @@ NOT_DRAWN = {
     "The key configures the installed fencing software, which agreement.fencing compares.": (
         *("*.Fencing.tool", "*.Fencing.action", "*.Fencing.boot_time", "*.Fencing.power_wait"),
     ),
-    "The class is the parsed form of a time, and has no keys in a file.": ("fields.Moment.*",),
+    "The field is a part of a parsed time, and not a key in a file.": ("fields.Moment.step",),
 }
 """The patterns of the keys that are not drawn, by reason."""
 

@@ -234,4 +234,6 @@ class Routes:
         for switch in self._switches:
             if self._network_of[switch.name] == network:
                 yield switch.address
-                yield from (querier.address for querier in switch.querier_ready.values())
+                for querier in switch.querier_ready.values():
+                    if not querier.address.is_unspecified:  # a lab would install it as a default route
+                        yield querier.address
