@@ -65,7 +65,8 @@ def record(case: Case, folder: Path, runs: Runs) -> None:
     else:
         runs.submit(folder.name, RunRequest(plan=plan, backend="virtual", parent=folder))
         outcome = runs.wait(folder.name)
-        if isinstance(outcome.error, HostError):
+        # A kernel that rejects one network can still run the other cases.
+        if isinstance(outcome.error, HostError) and outcome.folder is None:
             raise outcome.error
         verdicts = [(verdict.status.value, verdict.machine or verdict.got) for verdict in outcome.verdicts]
         stored = {"error": str(outcome.error or ""), "verdicts": verdicts}

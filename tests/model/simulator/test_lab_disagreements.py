@@ -180,3 +180,19 @@ def test_split_is_an_assumption_if_an_unstable_ring_was_never_whole():
 def test_message_loss_of_a_cluster_is_an_assumption_after_a_node_returns(timeline, subjects):
     expectation = "reports: ring, by: unicast, loss: {at_most: 50%}"
     assert races(verdict_of(one_switch(), CLUSTER, expectation, timeline)) == subjects
+
+
+@pytest.mark.parametrize(
+    ("expectation", "causes"),
+    [
+        ("deliver: s, to: n3, from: 4.1s, result: none", ["bridge-timer"]),
+        ("deliver: s, to: n3, from: 6s, result: none", []),
+        ("queries: n3, from: 32s, count: {at_least: 1}", ["bridge-timer"]),
+        ("queries: n3, until: 29s, count: {at_least: 1}", []),
+    ],
+)
+def test_result_that_needs_exact_bridge_timers_is_an_assumption(expectation, causes):
+    network = one_switch(f"profile: linux-bridge, {QUERIER}")
+    traffic = STREAM.replace("[n2, n3]", "n2")
+    timeline = "{at: 30s, link_down: n2}, {at: 31s, link_up: n2}"
+    assert random_causes(verdict_of(network, traffic, expectation, timeline)) == causes

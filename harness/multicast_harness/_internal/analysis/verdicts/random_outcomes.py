@@ -14,7 +14,7 @@ from functools import cached_property
 from itertools import product
 
 from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Igmp, TableUpdate
+from multicast_harness._internal.analysis.observations.model import Igmp, Mode, TableUpdate
 from multicast_harness._internal.analysis.verdicts.pairs import Pair, select
 from multicast_harness._internal.analysis.verdicts.vendor_defaults import Domain, Evaluated
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
@@ -23,6 +23,7 @@ from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.snooping_config import GroupLimit, RelayTo, SnoopingConfig
 from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
 from multicast_harness._internal.plan.types.model import (
+    ActionKind,
     End,
     Expectation,
     ExpectDelivery,
@@ -34,9 +35,12 @@ from multicast_harness._internal.plan.types.model import (
 )
 from multicast_harness._internal.plan.types.tools import PlanTool
 from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams
+from multicast_harness._internal.scenario.profiles import DataPlane
 
 HEAVY_LOSS = 0.05
 """The loss from which the retransmissions of a protocol fail often enough to matter in a short run."""
+_BRIDGE_LATENESS_S = 1.25
+"""A bridge's timers expire up to an eighth late, and it floods for 10 s after the first query."""
 _SIGMAS = 3.0
 _MAX_TRACED_PAIRS = 48
 _DEFAULT_RESPONSE_S = 10.0
@@ -47,6 +51,7 @@ _REASONS = {
     "tables across a time in the expectation",
     "late-renewal": "the membership interval is so close to the query interval that the random delay of a "
     "response decides whether a membership expires",
+    "bridge-timer": "the timers of a real Linux bridge can expire late, or restart when a link changes",
     "suppression": "the host that answers a query first suppresses the reports of the others, so a switch "
     "learns a random subset of the members",
     "join-order": "a switch has reached its group limit, and the order of simultaneous joins decides which "
@@ -102,6 +107,8 @@ class RandomOutcomes:
                 causes.append("join-order")
             if self._may_expire_before_renewal(evaluated, domain):
                 causes.append("late-renewal")
+            if self._depends_on_bridge_timers(expectation, evaluated, domain):
+                causes.append("bridge-timer")
             causes += self._response_races(expectation, evaluated, domain)
         for cause in dict.fromkeys(causes):
             reason = f"{_REASONS[cause]}; another seed or a lab can give another result"
@@ -206,6 +213,32 @@ class RandomOutcomes:
             is_active = config.snooping and config.dialect is domain.dialect
             if is_marginal and is_active and _is_relevant(name, evaluated, domain):
                 return True
+        return False
+
+    def _depends_on_bridge_timers(
+        self, expectation: Expectation, evaluated: Evaluated, domain: Domain
+    ) -> bool:
+        bridges = [
+            switch.name for switch in self._plan.switches if switch.data_plane is DataPlane.LINUX_BRIDGE
+        ]
+        if isinstance(expectation, ExpectQueries):
+            has_querier = any(name in domain.switches and domain.switches[name].queriers for name in bridges)
+            return has_querier and domain.saw(ActionKind.LINK_UP, ActionKind.TOPOLOGY_CHANGE)
+        # Find the first datagram that must be pruned. It still arrives if the bridge floods slightly longer.
+        if isinstance(expectation, ExpectStop):
+            from_s = expectation.latest_s
+        elif isinstance(expectation, ExpectDelivery) and expectation.loss_at_least > 0:
+            from_s = evaluated.from_s
+        else:
+            return False
+        stream = self._plan.stream(expectation.subject.streams[0])
+        sent_s = stream.sent_at(stream.sequence_at(from_s))
+        earliest_s = max(sent_s - _BRIDGE_LATENESS_S, 0.0)
+        for name in bridges:
+            for event in self._history.switches.until(name, sent_s):
+                is_recent = isinstance(event, Mode) and event.snooping and event.at_s > earliest_s
+                if is_recent and _is_relevant(name, evaluated, domain):
+                    return True
         return False
 
     def _response_races(
