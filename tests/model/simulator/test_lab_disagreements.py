@@ -1,4 +1,4 @@
-"""Reduced cases in which the model passed an expectation that a lab failed, each with a harmless neighbour."""
+"""Reduced cases in which the model passed an expectation that a lab failed, and similar harmless cases."""
 
 from pathlib import Path
 
@@ -150,7 +150,8 @@ def test_vxlan_underlay_drops_packets_above_its_mtu(size, result):
 
 def test_unicast_of_a_mesh_has_the_source_address_of_its_route():
     network = """switches: {sw: {profile: class-d}}, nodes: {
-          n1: {nics: {eth0: {on: sw, address: 10.1.0.1/24}, eth1: {on: sw, address: 10.2.0.1/24}}, rp_filter: 1},
+          n1: {nics: {eth0: {on: sw, address: 10.1.0.1/24}, eth1: {on: sw, address: 10.2.0.1/24}},
+               rp_filter: 1},
           n2: {nics: {eth0: {on: sw, address: 10.1.0.2/24}, eth1: {on: sw, address: 10.2.0.2/24}}}}"""
     traffic = "m: {mesh: [n1, n2.eth1], group: 239.1.1.1}"
     assert verdict_of(network, traffic, "deliver: m, by: unicast, result: all").status is Status.PASSED

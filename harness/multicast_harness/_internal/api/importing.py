@@ -42,21 +42,26 @@ def import_configurations(
     *,
     vlan: int | None = None,
     platform: str = "",
+    network_tool: str = "",
     path: FilePath | None = None,
     profile: Iterable[FilePath] | FilePath = (),
     fencing: str | None = None,
 ) -> LoadedVariant:
     """Create a scenario from configuration files, folders and archives, as ``mcast import`` does.
 
-    ``vlan``, ``platform``, ``profile`` and ``fencing`` are site options. The scenario is written to ``path``,
-    which must not exist, or to a temporary file. Results list the guesses and the ignored input as
+    ``vlan``, ``platform``, ``network_tool``, ``profile`` and ``fencing`` are site options. The scenario is
+    written to ``path``, which must not exist, or to a temporary file.
+
+    Results list the guesses and the ignored input as
     assumptions. Raises HarnessError if a file cannot be read or is not a configuration.
     """
     if path is not None and Path(path).exists():
         raise ArgumentError("path", f"{os.fspath(path)} exists; use mcast import -o to update a scenario")
     paths = [files] if isinstance(files, str | Path) else list(files)
     names = tuple(str(Path(file)) for file in paths)
-    options = parse_site_options(platform=platform, vlan=vlan, profile=profile, fencing=fencing)
+    options = parse_site_options(
+        platform=platform, network_tool=network_tool, vlan=vlan, profile=profile, fencing=fencing
+    )
     folder = None if path is None else Path(path).parent
     text = imported_text(names, options, folder)
     return store_scenario(text, None, path)
@@ -76,9 +81,7 @@ def imported_text(
             f"{names}: configuration format not recognised; use mcast import --platform to specify it"
         )
     valid = valid_network(site, folder)
-    return with_origin(
-        scenario_text(valid.draft, (), max_speed=valid.speed), site.checksums, folder, options.platform
-    )
+    return with_origin(scenario_text(valid.draft, (), max_speed=valid.speed), site.checksums, folder, options)
 
 
 def read_inputs(files: tuple[str, ...], options: SiteOptions = NO_OPTIONS) -> Site:

@@ -39,12 +39,14 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     step: Sequence[str] = (),
     rollback: bool = False,
     platform: str = "",
+    network_tool: str = "",
     profile: Sequence[FilePath] | FilePath = (),
     fencing: str | None = None,
     flows: Sequence[str] = (),
     ignore_needs: Sequence[str] = (),
     image: str = "",
     allow_programs: bool = False,
+    multicast: str | None = None,
     accept: Sequence[str] = (),
     accept_loss: Sequence[str] = (),
     accept_degraded: bool = False,
@@ -82,11 +84,13 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     before, planned = Path(old), None if new is None else Path(new)
     given = parse_site_options(
         platform=platform,
+        network_tool=network_tool,
         profile=profile,
         fencing=fencing,
         flows=flows,
         ignore_needs=ignore_needs,
         image=image,
+        multicast=multicast,
     )
     site_options, notes = complete_options(given, before, planned)
     if lab and site_options.image != given.image and not allow_programs:

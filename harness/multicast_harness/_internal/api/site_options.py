@@ -12,36 +12,51 @@ from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.image_sources import SourceKind, parse_source
 from multicast_harness._internal.plan.types.fencing import FencingKind
 from multicast_harness._internal.scenario.source import closest
-from multicast_harness._internal.site_options import NO_FENCING, SiteOptions, resolve_platform
+from multicast_harness._internal.site.network_tools import TOOL_CHOICES
+from multicast_harness._internal.site_options import (
+    MULTICAST_STATES,
+    NO_FENCING,
+    SiteOptions,
+    resolve_platform,
+)
 
 FENCING_POLICIES = (*(kind.value for kind in FencingKind), NO_FENCING)
 
 
-def parse_site_options(
+def parse_site_options(  # noqa: PLR0913  one parameter per option
     *,
     platform: str | None = "",
+    network_tool: str | None = "",
     vlan: int | None = None,
     profile: Iterable[FilePath] | FilePath = (),
     fencing: str | None = None,
     flows: Iterable[str] | str = (),
     ignore_needs: Iterable[str] | str = (),
     image: str | None = "",
+    multicast: str | None = None,
 ) -> SiteOptions:
-    """Return the site options. Raises ArgumentError for an invalid platform, fencing policy or image."""
+    """Return the site options. Raises ArgumentError for an invalid value."""
     platform = platform and resolve_platform(platform, platform_names())
     if platform and platform not in platform_names():
         raise ArgumentError("platform", f"unknown platform {platform!r}{closest(platform, platform_names())}")
+    if network_tool and network_tool not in TOOL_CHOICES:
+        message = f"unknown network tool {network_tool!r}; use one of {', '.join(TOOL_CHOICES)}"
+        raise ArgumentError("network_tool", message)
     if fencing is not None and fencing not in FENCING_POLICIES:
         message = f"unknown fencing policy {fencing!r}; use one of {', '.join(FENCING_POLICIES)}"
         raise ArgumentError("fencing", message)
+    if multicast is not None and multicast not in MULTICAST_STATES:
+        raise ArgumentError("multicast", f"unknown state {multicast!r}; use {' or '.join(MULTICAST_STATES)}")
     return SiteOptions(
         platform=platform or "",
+        network_tool=network_tool or "",
         vlan=vlan,
         profile=tuple(as_strings(profile)),
         fencing=fencing,
         flows=tuple(as_strings(flows)),
         ignore_needs=tuple(as_strings(ignore_needs)),
         image=_complete_image(image) if image else "",
+        multicast=multicast,
     )
 
 

@@ -165,7 +165,9 @@ NOT_DRAFTED = {
         "name": "key",
         "description": "label",
         "settings": "tested by key",
-        **dict.fromkeys(("declared_kind", "is_anycast", "is_unnumbered"), "only check-change uses it"),
+        **dict.fromkeys(
+            ("declared_kind", "is_anycast", "is_unnumbered", "virtual_addresses"), "only check-change uses it"
+        ),
         **dict.fromkeys(
             ("vrf", "mtu", "ip_mtu", "parent", "ipv6_addresses"), "applies only to routed packets"
         ),
@@ -189,7 +191,7 @@ NOT_DRAFTED = {
         **dict.fromkeys(("ports", "lags", "routed", "named"), "container"),
         **dict.fromkeys(("bridges", "vlan_ifs"), "RouterOS's parser copies it to the ports and features"),
         **dict.fromkeys(("tunnels", "cluster", "routes", "zones"), "set only by the parsers of hosts"),
-        **dict.fromkeys(("start_classes", "unmanaged"), "set only by the parsers of hosts"),
+        **dict.fromkeys(("start_classes", "tooling", "unmanaged"), "set only by the parsers of hosts"),
     },
 }
 

@@ -40,7 +40,8 @@ def check_ports(
     joiners: Collection[tuple[str, int]],
     mistakes: ErrorCollector,
 ) -> None:
-    """Check that no other program on a host needs the UDP port of a socket that joins several groups."""
+    """Check that no other program on a host needs the UDP port of a socket that is not bound to a group."""
+    _check_server_ports(streams, tools, mistakes)
     limited = {host.name: host.node or host.name for host in hosts if host.most_memberships}
     if not limited:
         return
@@ -64,7 +65,7 @@ def check_ports(
             mistakes.add(("traffic", name), message)
 
 
-def check_server_ports(
+def _check_server_ports(
     streams: Collection[PlanStream], tools: Iterable[PlanTool], mistakes: ErrorCollector
 ) -> None:
     """Check that no stream is received on the port of ssmpingd, which binds it for all addresses."""

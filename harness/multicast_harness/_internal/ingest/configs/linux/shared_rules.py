@@ -8,6 +8,7 @@ fails or recovers.
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
 from ipaddress import IPv4Network, IPv6Network, ip_network
 
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
@@ -20,6 +21,8 @@ from multicast_harness._internal.ingest.configs.linux.bridge_settings import (
 from multicast_harness._internal.ingest.configs.linux.decisions import harmless_if, used_if
 from multicast_harness._internal.ingest.configs.linux.links import Host, Link
 from multicast_harness._internal.site.devices import Tunnel
+from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
+from multicast_harness._internal.site.network_tools import Tool
 
 _HARMLESS_BOND = re.compile(
     r"ad(?:actor)?sys(?:tem)?prio(?:rity)?=.*|usecarrier=(?:1|yes|on)"
@@ -48,6 +51,20 @@ def bond_option(link: Link, name: str, value: str) -> LineStatus:
     """Store a bond option that has the kernel's name, and return the coverage status of the line."""
     if parse_bond_setting(link.bond, name, value):
         return LineStatus.USED
+    return _unknown_bond_option(name, value)
+
+
+def named_bond_option(link: Link, names: Mapping[str, str], name: str, value: str) -> LineStatus:
+    """Like ``bond_option``, for a format that has its own ``names``, and no numbers for the choices."""
+    key = names.get(name)
+    if key is None:
+        return _unknown_bond_option(name, value)
+    status = bond_option(link, key, value)
+    has_choices = key == "mode" or BOND_OPTIONS[key].choices
+    return LineStatus.NOT_UNDERSTOOD if has_choices and value.isdecimal() else status
+
+
+def _unknown_bond_option(name: str, value: str) -> LineStatus:
     return harmless_if(_HARMLESS_BOND.fullmatch(f"{_letters(name)}={value.lower()}"))
 
 
@@ -81,12 +98,23 @@ def bridge_option(host: Host, link: Link, name: str, value: str, *, units_per_s:
         link.bridge["stp"] = parse_boolean(value) is not False
         return used_if(parse_boolean(value) is not None)
     if name in _STP_TIMERS:
+        if value in {"0", "1"}:
+            host.decision.doubt_if(
+                lambda: _rejects_short_timer(host, link),
+                "this timer is too short for STP, so it or the bridge is rejected",
+            )
         if _stp_timer(link, _STP_TIMERS[name], value, units_per_s) and link.bridge.get("stp"):
             return LineStatus.USED
         return host.decision.matters_on_change("spanning tree timers apply only while STP is on")
     if _STP_PARAMETER.fullmatch(name):
         return host.decision.matters_on_change("the election of the root bridge is not modelled on hosts")
     return harmless_if(name in _AGEING)
+
+
+def _rejects_short_timer(host: Host, bridge: Link) -> bool:
+    """Return whether the host's tool rejects a timer below the limit. The other tools raise the timer."""
+    is_strict = not {Tool.IFUPDOWN, Tool.NETWORK_MANAGER}.isdisjoint(host.device.tooling.candidates)
+    return is_strict and bool(bridge.bridge.get("stp"))
 
 
 def _stp_timer(link: Link, key: str, value: str, units_per_s: int) -> bool:
