@@ -18,7 +18,7 @@ from multicast_harness._internal.analysis.verdicts.crashes import merge_assumpti
 from multicast_harness._internal.analysis.verdicts.host_load import end_time_s
 from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
 from multicast_harness._internal.analysis.verdicts.paths import networks_until
-from multicast_harness._internal.analysis.verdicts.random_outcomes import RandomOutcomes
+from multicast_harness._internal.analysis.verdicts.races.random_outcomes import RandomOutcomes
 from multicast_harness._internal.analysis.verdicts.reassembly import reassembly_assumptions
 from multicast_harness._internal.analysis.verdicts.vendor_defaults import Domain, Evaluated
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
@@ -45,7 +45,7 @@ from multicast_harness._internal.plan.types.model import (
 from multicast_harness._internal.plan.types.tools import PlanTool
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.analysis.verdicts.cluster_races import ClusterRaces
+    from multicast_harness._internal.analysis.verdicts.races.cluster_races import ClusterRaces
     from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 
 _TOKEN_RETRANSMITS = 4.2
@@ -88,7 +88,7 @@ class Selector:
             domains = [self._domain(evaluated, dialect.value) for dialect in Dialect]
             yield from self._random.assumptions(verdict.expectation, tool, evaluated, domains)
         if tool is not None and tool.program == "corosync" and tool.made is not Made.SYSTEM:
-            from multicast_harness._internal.analysis.verdicts.cluster_races import ClusterRaces  # noqa: PLC0415  most plans have no cluster
+            from multicast_harness._internal.analysis.verdicts.races.cluster_races import ClusterRaces  # noqa: PLC0415  most plans have no cluster
 
             if tool.number not in self._races:
                 self._races[tool.number] = ClusterRaces(self._history, tool)

@@ -16,7 +16,7 @@ from multicast_harness._internal.analysis.verdicts.availability import Availabil
 from multicast_harness._internal.analysis.verdicts.host_load import end_time_s
 from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
 from multicast_harness._internal.analysis.verdicts.outages import evaluate_with_outages
-from multicast_harness._internal.analysis.verdicts.random_outcomes import HEAVY_LOSS, lossy_periods
+from multicast_harness._internal.analysis.verdicts.races.random_outcomes import HEAVY_LOSS, lossy_periods
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.plan.types.impairment import FrameKind
 from multicast_harness._internal.plan.types.model import Expectation, ExpectCluster

@@ -1,0 +1,1 @@
+"""Assumptions for passes that a race or a random value could reverse."""
