@@ -11,7 +11,7 @@ from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.errors import HarnessError
 
 from benchmarks.accuracy.systemd_nodes.sandbox import find_missing_prerequisite
-from benchmarks.agreement.host_tools.comparison import IFUPDOWN_PACKAGES
+from benchmarks.agreement.host_tool_cases.comparison import IFUPDOWN_PACKAGES
 from benchmarks.agreement.runbook_lab.machine import TOOLS
 from benchmarks.runner.index import Benchmark
 from support.reference.machine import IFUPDOWN2

@@ -1,6 +1,6 @@
 """The host model against generated files that the real network tools have applied.
 
-benchmarks/agreement/host_tools runs many more, and also ifupdown2 3.9, which Debian does not package.
+benchmarks/agreement/host_tools.py runs many more, and also ifupdown2 3.9, which Debian does not package.
 """
 
 import pytest
@@ -8,8 +8,8 @@ from multicast_harness._internal.engine.kernels import cache
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.ingest.configs.read import read
 
-from benchmarks.agreement.host_tools import comparison, formats
-from benchmarks.agreement.host_tools.generator import generate
+from benchmarks.agreement.host_tool_cases import comparison, formats
+from benchmarks.agreement.host_tool_cases.generator import generate
 from benchmarks.agreement.runbook_lab import machine
 
 pytestmark = pytest.mark.slow

@@ -53,7 +53,7 @@ def message_for(build, place, text):
         ("step", "netem: delay 10ms", '"impair"'),
         ("step", "impair: {between: [n1, sw1], slot: 1ms}", '"jitter"'),
         ("node", "impair: {delay: 10ms, gap: 5}", '"reorder"'),
-        ("node", "image: alpine", '"programs"'),
+        ("switch", "image: alpine", '"images"'),
         ("node", "binds: [a]", '"programs"'),
         ("switch", "startup-config: sw1.cfg", "mcast import"),
         ("switch", "controller: ryu", '"profile"'),

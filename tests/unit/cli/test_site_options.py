@@ -13,12 +13,13 @@ from multicast_harness._internal.site_options import FLAGS, SiteOptions
 
 NO_NEEDS = dict.fromkeys(("flows", "ignore_needs", "multicast"), "it evaluates expectations instead of needs")
 ALL_VLANS = {"vlan": "it evaluates all VLANs"}
+NO_COROSYNC = {"image": "it does not run the installed corosync"}
 EXEMPTIONS = {
-    "import": NO_NEEDS,
-    "audit": NO_NEEDS,
-    "fix": NO_NEEDS | {"platform": "its flag of that name selects the syntax of the commands"},
+    "import": NO_NEEDS | NO_COROSYNC,
+    "audit": NO_NEEDS | NO_COROSYNC,
+    "fix": NO_NEEDS | NO_COROSYNC | {"platform": "its flag of that name selects the syntax of the commands"},
     "diagnose": {},
-    "check-change": ALL_VLANS,
+    "check-change": ALL_VLANS | NO_COROSYNC,
     "rehearse": ALL_VLANS,
     "read": dict.fromkeys(FLAGS, "it builds no model of the site"),
 }

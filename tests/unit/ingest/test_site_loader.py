@@ -118,10 +118,10 @@ def test_diagnosis_and_model_parse_each_configuration_once(site, monkeypatch):
     parsed = Counter()
     read_all = file_parser.read_all
 
-    def counting(text, source, platform):
+    def counting(text, source, *options):
         if text.strip():
             parsed[source] += 1
-        return read_all(text, source, platform)
+        return read_all(text, source, *options)
 
     monkeypatch.setattr(file_parser, "read_all", counting)
     assert diagnose_case(site({})).simulation.plan is not None

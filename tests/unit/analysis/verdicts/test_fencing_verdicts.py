@@ -165,7 +165,7 @@ def test_a_passing_run_reports_its_margin(planned):
     assert margin in render(plan, verdicts, run_folder=None, replay="", colour=False, real_s=0)
     data = as_json(plan, verdicts)
     assert data["expectations"][0]["fencing"][2]["margin_s"] == pytest.approx(7, abs=0.1)
-    assert "documented timers" in data["assumptions"][-1]["reason"]
+    assert any("documented timers" in item["reason"] for item in data["assumptions"])
 
 
 def test_a_whole_ring_reports_a_stall_that_does_not_fail_it(planned):

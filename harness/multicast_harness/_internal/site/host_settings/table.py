@@ -1,8 +1,8 @@
 """The options of Linux bonds, bridges and bridge ports, with one row for each.
 
 The rows follow the kernel (Documentation/networking/bonding.rst and ip-link(8)). The parsers take their
-spellings from them, and ``benchmarks/agreement/host_tools`` compares them with the real network tools. A line
-with any other option is not understood, unless a parser knows that it is harmless.
+spellings from them, and ``benchmarks/agreement/host_tools.py`` compares them with the real network tools. A
+line with any other option is not understood, unless a parser knows that it is harmless.
 """
 
 from __future__ import annotations

@@ -10,7 +10,7 @@ from multicast_harness._internal.site.host_settings.table import (
     ValueType,
 )
 
-from benchmarks.agreement.host_tools.generator import Interface
+from benchmarks.agreement.host_tool_cases.generator import Interface
 
 Files = dict[str, str]
 """The text of each file by its path."""

@@ -20,8 +20,8 @@ from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS, B
 from multicast_harness._internal.site.host_settings.tool_doubts import tool_doubts
 from multicast_harness._internal.site.hosts import BRIDGE_PORT
 
-from benchmarks.agreement.host_tools import formats, lab
-from benchmarks.agreement.host_tools.generator import Interface, generate
+from benchmarks.agreement.host_tool_cases import formats, lab
+from benchmarks.agreement.host_tool_cases.generator import Interface, generate
 from benchmarks.agreement.runbook_lab import machine
 
 FORMATS = {

@@ -1,0 +1,1 @@
+"""The generator, the lab and the comparison of the benchmark ``agreement.host_tools``."""
