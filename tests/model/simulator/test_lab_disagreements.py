@@ -197,3 +197,10 @@ def test_result_that_needs_exact_bridge_timers_is_an_assumption(expectation, cau
     traffic = STREAM.replace("[n2, n3]", "n2")
     timeline = "{at: 30s, link_down: n2}, {at: 31s, link_up: n2}"
     assert random_causes(verdict_of(network, traffic, expectation, timeline)) == causes
+
+
+def test_failed_report_of_mcfirst_about_one_sender_is_a_verdict():
+    traffic = STREAM + ", first: {mcfirst: [n2, n3], group: 239.1.1.9, port: 4500, timeout: 5s}"
+    assert (
+        verdict_of(one_switch(), traffic, "reports: first, senders: n3, distance: 1").status is Status.FAILED
+    )

@@ -80,9 +80,10 @@ def evaluate_report(history: History, expectation: ExpectReport, slack_s: float 
         for failure in _out_of_range(report, _loosened(expectation, report, slack_s, missed))
     ]
     statuses = list(_wrong_statuses(history, expectation))
-    violations = [
-        _violation(history, expectation, tool, violation) for violation in wrong if violation.report.peer
-    ]
+    # A tool that only listens, such as mcfirst, has no replies to trace.
+    has_replies = bool(tool.answers())
+    traceable = [failure for failure in wrong if failure.report.peer and has_replies]
+    violations = [_violation(history, expectation, tool, failure) for failure in traceable]
     return Finding(
         status=Status.FAILED if wrong or statuses else Status.PASSED,
         expected=expected,
