@@ -12,7 +12,7 @@ from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.image_sources import SourceKind, parse_source
 from multicast_harness._internal.plan.types.fencing import FencingKind
 from multicast_harness._internal.scenario.source import closest
-from multicast_harness._internal.site.network_tools import TOOL_CHOICES
+from multicast_harness._internal.site.host_settings.tools import TOOL_CHOICES
 from multicast_harness._internal.site_options import (
     MULTICAST_STATES,
     NO_FENCING,

@@ -12,8 +12,8 @@ set, and a VLAN interface starts with the MTU of its parent, which it cannot exc
 from __future__ import annotations
 
 from multicast_harness._internal.site.devices import STANDARD_MTU, Device
+from multicast_harness._internal.site.host_settings.tools import IFUPDOWN2, Tool
 from multicast_harness._internal.site.hosts import OVS_INTERNAL, HostInterface
-from multicast_harness._internal.site.network_tools import IFUPDOWN2, Tool
 
 
 class MtuResolver:
@@ -30,7 +30,7 @@ class MtuResolver:
     def mtu(self, name: str, above: tuple[str, ...] = ()) -> int:
         """Return the MTU of an interface. ``above`` holds the interfaces that inherit it, and ends a loop."""
         interface = self._interfaces[name]
-        if interface.master in self._device.lags:
+        if interface.master in self._device.lags and name not in self._device.tooling.hook_mtus:
             return self.requested(self._interfaces[interface.master]) or STANDARD_MTU
         requested = self.requested(interface)
         if interface.kind not in {"vlan", "bridge", OVS_INTERNAL} or name in above:
