@@ -44,3 +44,20 @@ expect:
 @pytest.mark.lab
 def test_vxlan_matches_model(tmp_path):
     run_both(tmp_path, SCENARIO)
+
+
+@pytest.mark.lab
+def test_vxlan_on_a_bridge_port_carries_ipv6(tmp_path):
+    text = """\
+scenario: IPv6 guests, and a hypervisor whose VXLAN is on a bridge port
+source: a test
+speed: 10
+network:
+  switches: {sw1: {profile: class-d}}
+  bridges: {br: {count: 2}}
+  nodes: {h: {count: 2, on: sw1}, guest: {count: 2, on: [br1, br2]}}
+  vxlans: {lan: {group: 239.0.0.5, endpoints: {h: br}, on_port: [h2]}}
+traffic: {six: {group: "ff15::6", senders: guest2, receivers: guest1}}
+expect: [{deliver: six, from: 2s, until: 10s, result: all}]
+"""
+    run_both(tmp_path, text)

@@ -440,6 +440,8 @@ def _configure(host: HostSpec) -> None:
         messages.link_up(host.index),
         *_routes(host),
     )
+    if host.bridged and inet6:  # a new bridge is already up, and has generated its own link-local address
+        batch = (messages.set_link(host.index, up=False), *batch)
     with NetlinkSocket() as socket:
         socket.request(batch, f"configure {host.interface} of {host.name}")
 

@@ -41,14 +41,17 @@ _BY_ERRNO = {
     errno.ENOSPC: "free some disk space",
     errno.EROFS: CONTAINER,
 }
-_EXHAUSTED = frozenset({errno.ENOMEM, errno.EMFILE, errno.ENFILE, errno.ENOSPC, errno.EAGAIN})
+_NOT_SKIPPABLE = frozenset(
+    {errno.ENOMEM, errno.EMFILE, errno.ENFILE, errno.ENOSPC, errno.EAGAIN, errno.EEXIST}
+)
+"""The errors that show an exhausted resource or a fault of the lab, rather than a missing feature."""
 
 
 class SystemCallError(HostRefusedError):
     """Raised when the kernel rejects an operation of a lab. ``needs`` is the remedy for an unknown errno."""
 
     def __init__(self, text: str, number: int | None, needs: str = ANOTHER_KERNEL) -> None:
-        self.is_skippable = number not in _EXHAUSTED
+        self.is_skippable = number not in _NOT_SKIPPABLE
         super().__init__(text, hint_for_errno(number, needs))
 
 
