@@ -151,6 +151,9 @@ class AssumptionCode(StrEnum):
     NETWORK_PLACEMENT = "network-placement", AssumptionKind.GUESS
     QUORUM_DEVICE_PLACEMENT = "quorum-device-placement", AssumptionKind.GUESS
     GATEWAY_PLACEMENT = "gateway-placement", AssumptionKind.GUESS
+    GATEWAY_MTU = "gateway-mtu", AssumptionKind.GUESS
+    DHCP_SERVER = "dhcp-server", AssumptionKind.GUESS
+    LONE_ADDRESS = "lone-address", AssumptionKind.GUESS
     NAME_RESOLUTION = "name-resolution", AssumptionKind.GUESS
     SWITCH_LINK = "switch-link", AssumptionKind.GUESS
     LINK_PORTS = "link-ports", AssumptionKind.GUESS
@@ -158,6 +161,8 @@ class AssumptionCode(StrEnum):
     HOST_INTERFACE = "host-interface", AssumptionKind.GUESS
     NETWORK_TOOL = "network-tool", AssumptionKind.GUESS
     USUAL_TOOL = "usual-tool", AssumptionKind.GUESS
+    UNCOMPARED_TOOL = "uncompared-tool", AssumptionKind.GUESS
+    ROOT_TIMERS = "root-timers", AssumptionKind.GUESS
     MTU = "mtu", AssumptionKind.GUESS
     BOND_TIMERS = "bond-timers", AssumptionKind.GUESS
     INTERRUPTION_LENGTH = "interruption-length", AssumptionKind.GUESS

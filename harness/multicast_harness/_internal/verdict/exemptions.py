@@ -133,6 +133,7 @@ EXEMPTIONS = (
     Exemption(
         name="usual tool", claims=(*_FAILURE_TRIALS, Claim.DIAGNOSIS, Claim.CHANGE), codes=(Code.USUAL_TOOL,)
     ),
+    Exemption(name="usual timers", claims=(*_FAILURE_TRIALS, Claim.CHANGE), codes=(Code.ROOT_TIMERS,)),
     Exemption(
         name="unicast MLAG",
         claims=_FAILURE_TRIALS,
@@ -272,6 +273,7 @@ EXEMPTIONS = (
             Code.CLUSTER_TRAFFIC_ONLY,
             Code.CONNECTION_TRACKING,
             Code.STATE_NOT_RESTORED,
+            Code.UNCOMPARED_TOOL,
         ),
     ),
 )

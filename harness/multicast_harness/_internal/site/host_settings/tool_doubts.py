@@ -7,11 +7,19 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.site.attachments import OVS
 from multicast_harness._internal.site.devices import Device, Port, Settings, Value
-from multicast_harness._internal.site.host_settings.defaults import bond_mode, effective_bond_options
+from multicast_harness._internal.site.host_settings.defaults import (
+    bond_mode,
+    effective_bond_options,
+    resolve_bond,
+    resolve_bridge,
+)
 from multicast_harness._internal.site.host_settings.mtus import MtuResolver
 from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
 from multicast_harness._internal.site.host_settings.tools import ANY_IFUPDOWN, Tool, format_tools
+
+_IFCFG = "ifcfg"
 
 
 class ToolDoubt(NamedTuple):
@@ -70,6 +78,25 @@ def ignored_options(device: Device) -> Iterator[ToolDoubt]:
                     f"{key} {value} has no effect on {bond.name}, because {format_tools(tools)} ignores it"
                 )
                 yield ToolDoubt(bond.name, key, reason)
+
+
+def ifcfg_doubts(device: Device) -> Iterator[ToolDoubt]:
+    """Yield the bond options in ifcfg files that NetworkManager, which usually applies them, may reject."""
+    if device.platform == _IFCFG:
+        for bond in _linux_bonds(device):
+            yield from _bond_doubts(bond, (Tool.NETWORK_MANAGER,))
+
+
+def uncompared_options(device: Device) -> dict[str, Settings]:
+    """Return the options of each bond and bridge that is defined in an ifcfg file or in Open vSwitch."""
+    options = {}
+    for name, interface in device.network.interfaces.items():
+        bond, bridge = device.lags.get(name), device.bridges.get(name)
+        if bond is not None and (device.platform == _IFCFG or interface.is_ovs_bond):
+            options[name] = {**resolve_bond(device, bond), "mode": bond_mode(bond)}
+        elif bridge is not None and (device.platform == _IFCFG or bridge.kind == OVS):
+            options[name] = resolve_bridge(bridge)
+    return options
 
 
 def _linux_bonds(device: Device) -> list[Port]:

@@ -7,12 +7,14 @@ of its users share. It keeps its cable and its VLAN tag.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from typing import NamedTuple
 
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.ingest.draft.site_network.wiring import STAND_IN
 from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.scenario.values import LARGEST_MTU
 from multicast_harness._internal.site.link_rules import Segment
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.delivery import ConnectionOutcome, Health
@@ -24,6 +26,14 @@ from multicast_harness._internal.workflows.needs.end_state.subnets import (
 )
 
 _DESCRIBE_PORT = 'add "gateway" to the description of the port that leads to the gateway, in OLD and NEW'
+
+
+class PacketSize(NamedTuple):
+    """The largest packet that a node sends, and the largest that fits its worst and best possible path."""
+
+    sent: int
+    narrowest: int
+    widest: int
 
 
 class Gateways:
@@ -45,6 +55,51 @@ class Gateways:
                 elif not host.has_unknown_address and not gateway.is_link_local:
                     reason = f"no active interface of {host.name} is in the subnet of {gateway}"
                     yield host.name, gateway, ConnectionOutcome(Health.BROKEN, reason)
+
+    def why_lease_is_uncertain(self, host: Host, interface: str) -> str:
+        """Return why an interface may lose its DHCP server, which is located like a gateway, if it may."""
+        entry = self._current.tracer.entrance(host, interface)
+        old_host = self._old.state.hosts.get(host.name)
+        if old_host is None or interface not in old_host.exits:
+            switching = self._current.state.switching
+            has_port = any(switching.carriers(host.name, path.uplink) for path in host.exits[interface])
+            return entry.failure.reason if has_port else ""
+        old_domain = self._old.state.switching.domain(self._old.tracer.entrance(old_host, interface).segments)
+        if not old_domain:
+            return ""
+        if not entry.segments:
+            return entry.failure.reason
+        # A switch with an address in the VLAN may be the server or its relay.
+        if lost := _switch_addresses(self._old, old_domain) - _switch_addresses(
+            self._current, entry.segments
+        ):
+            return f"{entry.description}, but does not reach {min(lost)}"
+        outcome = self._reach_old_place(entry.segments, old_domain)
+        return f"{entry.description}, but {outcome.reason}" if outcome.reason else ""
+
+    def packet_sizes(self) -> Iterator[tuple[tuple[str, Address], PacketSize]]:
+        """Yield each node and gateway, with the size of the packets between them."""
+        for host in configured_nodes(self._current.state):
+            for gateway, interface in _gateway_interfaces(host).items():
+                entry = self._current.tracer.entrance(host, interface)
+                if not entry.segments:
+                    continue
+                sent = host.tracer.mtu(interface)
+                limits = {min(sent, entry.mtu, mtu) for mtu in self._path_mtus(entry.segments[0], gateway)}
+                limits = limits or {min(sent, entry.mtu)}
+                yield (host.name, gateway), PacketSize(sent, narrowest=min(limits), widest=max(limits))
+
+    def _path_mtus(self, start: Segment, gateway: Address) -> Iterator[int]:
+        """Yield the MTU of the path to each place at which a gateway may be."""
+        ends: list[tuple[Segment | None, int]] = []
+        for segments in _owners(self._current, gateway).values():
+            ends += [(segment, LARGEST_MTU) for segment in segments]
+        if not ends:
+            edges = self._edges.reached_from([start])
+            ends = [(port.segment(tag), port.mtu) for port, tag in self._edges.upstream(edges) or edges]
+        for end, mtu in ends:
+            if end is not None and (ports := self._current.state.switching.path(start, end)) is not None:
+                yield min([mtu, *(port.mtu for port in ports)])
 
     def _evaluate(self, host: Host, interface: str, gateway: Address) -> ConnectionOutcome:
         if is_internal(host, interface):
@@ -145,6 +200,13 @@ class Gateways:
 
 def _gateway_interfaces(host: Host) -> dict[Address, str]:
     return {route.gateway: route.interface for route in host.routes if route.gateway is not None}
+
+
+def _switch_addresses(assessment: Assessment, segments: Iterable[Segment]) -> set[str]:
+    """Describe the addresses that the switches have in the broadcast domain of some segments."""
+    switching = assessment.state.switching
+    domain = switching.domain(segments)
+    return {f"{own.address.ip} of {own.switch}" for own in switching.vlan_interfaces if own.segment in domain}
 
 
 def _owners(assessment: Assessment, gateway: Address) -> dict[str, list[Segment]]:

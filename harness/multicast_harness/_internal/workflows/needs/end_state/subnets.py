@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from functools import cached_property
+from ipaddress import IPv4Network, IPv6Network
 from itertools import permutations
 from typing import NamedTuple
 
@@ -73,6 +74,35 @@ class Subnets:
             is_neighbour = other.ip in own.network or own.ip in other.network
             if peer is not host and other.ip != own.ip and is_neighbour:
                 yield Connection(sender=host.name, receiver=peer.name, source=own.ip, destination=other.ip)
+
+    def expected_subnet(self, host: Host, address: OwnAddress) -> IPv4Network | IPv6Network | None:
+        """Return the subnet of the other nodes for which a new, lone address was probably meant, or None."""
+        if not self._is_new(host, address) or not self._is_alone(host, address):
+            return None
+        for peer, other in self.of_nodes:
+            subnet = other.value.network
+            if subnet.version != address.value.version or any(
+                own.value.ip in subnet for own in host.addresses
+            ):
+                continue
+            has_same_interface = other.interface == address.interface
+            if self._is_alone(peer, other):
+                # If one of two nodes has a mistyped address, both addresses are alone.
+                if has_same_interface and len(self._state.running) == 2:
+                    return subnet
+            elif has_same_interface or self._is_new(peer, other):
+                return subnet
+        return None
+
+    def _is_new(self, host: Host, address: OwnAddress) -> bool:
+        old_host = self._old.state.hosts.get(host.name)
+        return old_host is None or old_host.find(address.value.ip) is None
+
+    def _is_alone(self, host: Host, address: OwnAddress) -> bool:
+        """Return whether the subnet of an address has room for a peer or a gateway, but contains neither."""
+        subnet = address.value.network
+        has_gateway = any(route.gateway in subnet for route in host.routes if route.gateway)
+        return subnet.num_addresses > 1 and not has_gateway and not any(self.connections(host, address))
 
     def results(self, host: Host, address: OwnAddress) -> Iterator[AddressResult]:
         """Yield the result of each requirement of a node's address."""
