@@ -9,6 +9,9 @@ STATEMENTS = {
     Effect.NONE: (
         "interface Vxlan1 > description leaf1",
         "vrf context management > ip route 0.0.0.0/0 192.0.2.1",
+        "bsd-username admin secret x",
+        "support-assist > enable all",
+        "ftp-server enable",
         "management ssh > shutdown",
         "/lcd > enabled=no > enabled=no",
     ),
@@ -47,6 +50,7 @@ STATEMENTS = {
         "interface Ethernet1 > link debounce time 5000",
         "interfaces ge-0/0/1 hold-time up 60000",
         "mlag configuration > reload-delay mlag 300",
+        "ip vrf management > interface management",
         "udld port aggressive",
         "/interface bonding > name=b > up-delay=30s",
         "router bgp 65001 > vrf red > neighbor 192.0.2.1 password 7 x",

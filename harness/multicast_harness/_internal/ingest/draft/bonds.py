@@ -68,7 +68,7 @@ class DraftBond:
 def bond(
     name: str, way: Uplink | None, places: Sequence[Candidate], guesses: Sequence[str]
 ) -> DraftBond | None:
-    """Return the bond of a node, or None if the node has no bond with at least two member links.
+    """Return the bond of a node, or None if the node has no bond that differs from a plain link.
 
     ``places`` are the selected ports. ``guesses`` are the switches to use if there are none.
     """
@@ -78,7 +78,7 @@ def bond(
     count = min(len(members) or len(cables), _MAX_BOND_MEMBERS)
     bundling = bond_mode(own) if own is not None else _switch_lag_mode(cables) if way is None else ""
     mode = _MODES.get(bundling)
-    if mode is None or count < 2:
+    if mode is None or count < (1 if members and mode == "802.3ad" else 2):
         return None
     paired = pair_cards(members, cables)[:count] if members else cables[:count]
     cables = [link for link in paired if link is not None]

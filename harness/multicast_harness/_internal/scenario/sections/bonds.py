@@ -9,7 +9,7 @@ from enum import StrEnum
 from ipaddress import IPv4Address
 from typing import Self
 
-from pydantic import Field, model_validator
+from pydantic import Field, ValidationInfo, field_validator, model_validator
 
 from multicast_harness._internal.net.protocols.link_aggregation import HashPolicy
 from multicast_harness._internal.scenario.fields import AnyAddresses, Duration, Names
@@ -76,7 +76,7 @@ _MODES_BY_OPTION = {
 
 
 class Bond(Strict):
-    """Two or more member links that form one interface. The links are named eno1, eno2 and so on."""
+    """Member links that form one interface. The links are named eno1, eno2 and so on."""
 
     mode: BondMode = Field(
         description=(
@@ -86,10 +86,11 @@ class Bond(Strict):
         )
     )
     on: Names = Field(
-        min_length=2,
+        min_length=1,
         max_length=MAX_MEMBER_LINKS,
         description=(
-            "The far end of each member link, starting with eno1: a switch (sw1) or a switch port (sw1:p7)."
+            "The far end of each member link, starting with eno1: a switch (sw1) or a switch port (sw1:p7). "
+            "Only an 802.3ad bond may have a single link."
         ),
     )
     primary: str | None = Field(
@@ -159,6 +160,13 @@ class Bond(Strict):
         None,
         description='For a bridge, the entry under "ports" that configures the bond. Defaults to bond0.',
     )
+
+    @field_validator("on")
+    @classmethod
+    def _check_link_count(cls, ends: tuple[str, ...], info: ValidationInfo) -> tuple[str, ...]:
+        if len(ends) == 1 and info.data.get("mode") is not BondMode.LACP:
+            raise ValueError("wrong number of entries: expected at least 2, got 1")
+        return ends
 
     @property
     def interfaces(self) -> tuple[str, ...]:

@@ -125,8 +125,8 @@ class ChangeCheck:
         if fencing is not None:
             self._policy = "" if fencing == "none" else fencing
             self._policy_guess = ()
-        clusters = [file.cluster for file in (*old, *new) if file.cluster is not None]
-        self._unicast_transport = unicast_transport(clusters)
+        self._clusters = [file.cluster for file in (*old, *new) if file.cluster is not None]
+        self._unicast_transport = unicast_transport(self._clusters)
         self._options = needs or NeedOptions()
         self.needs = check_needs(before, after, fencing, self._options) if vlan is None else None
         if self.needs is not None:
@@ -550,7 +550,9 @@ class ChangeCheck:
         for old_rules, new_rules in self._pairing.firewalls:
             files = {rules.source for rules in new_rules}
             is_simulated = has_workload and are_fully_modelled(files, self._networks.planned_cluster)
-            yield from firewall_findings(old_rules, new_rules, nodes, is_simulated=is_simulated)
+            yield from firewall_findings(
+                old_rules, new_rules, nodes, is_simulated=is_simulated, clusters=self._clusters
+            )
 
     @cached_property
     def _simulated_lines(self) -> tuple[SettingChange, ...]:

@@ -308,12 +308,7 @@ class Inventory:
     @cached_property
     def overlay_switches(self) -> frozenset[str]:
         """The switches that may extend any of their VLANs through VXLAN."""
-        names = set()
-        for name, configuration in self.switches.items():
-            ledger = configuration.ledger
-            if any(ledger.topic(line) is AssumptionTopic.VXLAN for line in ledger.lines):
-                names.add(name)
-        return frozenset(names)
+        return frozenset(name for name, configuration in self.switches.items() if has_overlay(configuration))
 
     @cached_property
     def is_routed(self) -> bool:
@@ -408,6 +403,11 @@ class Inventory:
         # A node whose port is unknown may be on such a port, unless the cluster is known to use another VLAN.
         may_carry_cluster = self.cluster_vlan == DEFAULT_VLAN or self.cluster.is_vlan_guessed
         return self.has_unplaced_nodes and may_carry_cluster
+
+
+def has_overlay(switch: Configuration) -> bool:
+    """Return whether a switch has any VXLAN setting."""
+    return any(switch.ledger.topic(line) is AssumptionTopic.VXLAN for line in switch.ledger.lines)
 
 
 def _filters_bridged_traffic(switch: Configuration) -> bool:

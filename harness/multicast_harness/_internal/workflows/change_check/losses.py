@@ -32,7 +32,7 @@ class ConnectivityLoss:
     cut_off: tuple[str, ...] = ()
     responsible: tuple[Culprit, ...] = ()
     address: str = ""
-    """The address of a host that loses the path, if the loss concerns only that address."""
+    """The address of a host or switch that loses the path, if the loss concerns only that address."""
     is_lost_redundancy: bool = False
     """Whether the path carries only a corosync link, without which the cluster keeps working."""
 

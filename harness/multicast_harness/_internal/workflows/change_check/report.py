@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from functools import cached_property
 from itertools import groupby
 
@@ -278,11 +278,20 @@ class ChangeReport:
             return f"{advice}; {self.result.needs.advice}"
         failures = [section for section in self.sections if section.is_failed]
         if self.losses and len(failures) == 1:
-            selectors = list(dict.fromkeys(loss.selector for loss in self.losses))
-            options = " ".join(f"--accept-loss {shlex.quote(name)}" for name in selectors[:_MAX_LISTED])
-            more = ", and so on" if len(selectors) > _MAX_LISTED else ""
-            return f"{advice}; if the loss is intended, add {options}{more}"
+            advice += f"; if the loss is intended, add {_loss_options(self.losses)}"
+            for step in self._steps_after_losses():
+                advice += f"; also {step.describe()}"
         return advice
+
+    def _steps_after_losses(self) -> list[NextStep]:
+        """Return the steps that a verdict still requires once all losses are accepted."""
+        intended = (*self.intended, *(IntendedLoss.parse(loss.selector) for loss in self.losses))
+        remaining = [
+            item
+            for item in self.unverified
+            if not (isinstance(item, PossibleLoss) and is_intended(item.loss, intended))
+        ]
+        return replace(self, intended=intended, unverified=remaining).next_steps
 
     def as_data(self) -> dict[str, object]:
         """Return the report as a JSON document."""
@@ -312,6 +321,15 @@ class ChangeReport:
             "assumptions": [assumption.as_data() for assumption in self.result.assumptions],
         }
 
+    def _listed_assumptions(self) -> list[Assumption]:
+        """Return the assumptions, except for those about a harmless setting on a responsible line."""
+        blamed = {(culprit.file, culprit.line) for culprit in self.responsible if culprit.line}
+        return [
+            entry
+            for entry in self.result.assumptions
+            if entry.code is not AssumptionCode.CHANGE_OUT_OF_SCOPE or (entry.file, entry.line) not in blamed
+        ]
+
     def lines(self, *, show_all: bool) -> Iterator[str]:
         """Yield the text report. Its last line is the verdict."""
         for section in self.sections:
@@ -322,7 +340,7 @@ class ChangeReport:
         if has_results and self.unverified:
             yield "The changes that were not evaluated could cause loss that these results do not show."
         yield from self.notes
-        yield from assumption_lines(self.result.assumptions, self.nodes, show_all=show_all)
+        yield from assumption_lines(self._listed_assumptions(), self.nodes, show_all=show_all)
         yield from _listing("Accepted without evaluation:", self.accepted, show_all=show_all)
         yield from _listing("Not evaluated:", self.unverified, show_all=show_all)
         if len(self._decision.doubts) > 1:  # The verdict has the step for a single doubt.
@@ -422,6 +440,8 @@ class ChangeReport:
         result = need.latest
         if result.name == QUORUM:
             state = result.reason if need.is_worse else f"the fault remains: {result.reason}"
+            if self.result.needs is not None and self.result.needs.cause:
+                state += f" ({self.result.needs.cause})"
         else:
             verb = "is" if need.is_worse else "is still"
             state = f"{result.title} {verb} {result.health}: {result.reason}"
@@ -433,8 +453,13 @@ class ChangeReport:
 def _loss_verdict(losses: Sequence[ConnectivityLoss]) -> str:
     first, *more = losses
     others = f" (and {len(more)} more)" if more else ""
-    option = f"--accept-loss {shlex.quote(first.selector)}"
-    return f"FAILED: {first.reason}{others}; if this is intended, accept it with {option}"
+    return f"FAILED: {first.reason}{others}; if this is intended, accept it with {_loss_options(losses)}"
+
+
+def _loss_options(losses: Sequence[ConnectivityLoss]) -> str:
+    selectors = list(dict.fromkeys(loss.selector for loss in losses))
+    options = " ".join(f"--accept-loss {shlex.quote(name)}" for name in selectors[:_MAX_LISTED])
+    return f"{options}, and so on" if len(selectors) > _MAX_LISTED else options
 
 
 def _remaining_fault(need: NeedChange) -> str:
@@ -469,9 +494,9 @@ def _listing(title: str, items: Sequence[Unverified], *, show_all: bool) -> Iter
     shown = items if show_all else items[:_MAX_LISTED]
     # Consecutive changes with the same reason share one line for it.
     for reason, group in groupby(shown, key=lambda item: item.reason):
-        for item in group:
-            yield f"  {describe_change(item)}"
-        yield f"      {reason}"
+        places = [place for place in map(describe_change, group) if place]
+        yield from (f"  {place}" for place in places)
+        yield f"      {reason}" if places else f"  {reason}"
     if len(shown) < len(items):
         yield f"  and {len(items) - len(shown)} more; use --all to list them"
 

@@ -14,7 +14,6 @@ from multicast_harness._internal.workflows.change_check.load_check import Loader
 from multicast_harness._internal.workflows.change_check.needs_check import NeedOptions
 from multicast_harness._internal.workflows.change_check.report import NEEDS_TITLE, ChangeReport
 from multicast_harness._internal.workflows.needs.cablings.search import Cablings
-from multicast_harness._internal.workflows.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.rehearsal.coverage import without_applied
 from multicast_harness._internal.workflows.rehearsal.inputs import Rollout
@@ -79,12 +78,7 @@ def describe_failure(report: ChangeReport) -> str:
     """Return a clause with the failure of the new state and its cause, or an empty string."""
     if report.exit_code is not ExitCode.FAILED:
         return ""
-    failure = f"in the new state, {report.verdict.removeprefix('FAILED: ')}"
-    needs = report.result.needs
-    loses_quorum = any(need.latest.name == QUORUM for need in report.failed_needs)
-    if loses_quorum and needs is not None and not report.result.rejections:
-        failure += f" ({needs.cause})"
-    return failure
+    return f"in the new state, {report.verdict.removeprefix('FAILED: ')}"
 
 
 def end_state_lines(report: ChangeReport) -> Iterator[str]:

@@ -148,6 +148,11 @@ class LineCoverage:
         """Discard the settings that were recorded for a line."""
         self._clauses.pop(line.number, None)
 
+    def mentions(self, address: str) -> bool:
+        """Return whether any line contains an IPv4 address, even if the line was not understood."""
+        pattern = re.compile(rf"(?<![\d.]){re.escape(address)}(?!\d)")
+        return any(pattern.search(line.text) for line in self.lines)
+
     def clauses(self, line: Line) -> tuple[Clause, ...]:
         """Return the settings that were recorded for a line."""
         return tuple(self._clauses.get(line.number, ()))

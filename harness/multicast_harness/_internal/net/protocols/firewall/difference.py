@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import sys
 from collections import defaultdict
-from collections.abc import Callable, Collection, Hashable, Iterator, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -122,11 +122,13 @@ def compare_tables(
     removed: Collection[int],
     added: Collection[int],
     exemptions: Sequence[FirewallRule] = (),
+    unused_input: Mapping[int, FirewallRule] | None = None,
 ) -> TableDifference:
     """Compare two versions of a ruleset, given the numbers of the changed lines.
 
     The conditions of each of the ``exemptions`` describe traffic that may be dropped, unless it loses its
-    accept rule. Raises TooComplexError.
+    accept rule. ``unused_input`` holds an exemption for each IP version that applies only to the input hook,
+    but even to traffic that loses its accept rule. Raises TooComplexError.
     """
     result = TableDifference()
     rules = [rule for tables in (old, new) for _, chain, _ in _chains(tables) for rule in chain.rules]
@@ -140,10 +142,11 @@ def compare_tables(
                     fixed | ({_ABSENT_INTERFACES[hook]: ""} if hook in _ABSENT_INTERFACES else {})
                 )
                 scope = _scope(matcher, before, after)
-                comparison = _Comparison(matcher, hook, before, after, scope, exemptions)
+                unused = unused_input.get(version) if unused_input and hook == "input" else None
+                comparison = _Comparison(matcher, hook, before, after, scope, exemptions, unused)
                 if comparison.may_be_exempt:
                     # Only a comparison of all packets shows whether an accept rule is completely shadowed.
-                    comparison = _Comparison(matcher, hook, before, after, ALL_PACKETS, exemptions)
+                    comparison = _Comparison(matcher, hook, before, after, ALL_PACKETS, exemptions, unused)
                 comparison.report(result, removed, added)
     return result
 
@@ -303,9 +306,11 @@ class _Comparison:
         new: Sequence[_Base],
         scope: Packets,
         exemptions: Sequence[FirewallRule],
+        unused: FirewallRule | None,
     ) -> None:
         self._matcher, self._sets, self._scope, self._hook = matcher, matcher.sets, scope, hook
-        self._exemptions = exemptions
+        self._exemptions = exemptions if unused is None else (*exemptions, unused)
+        self._unused = NO_PACKETS if unused is None else matcher.matching(unused, History())
         self._traffic = Traffic(matcher, hook)
         sets = matcher.sets
         unstated = {base.key for base in old if not base.chain.policy_text}
@@ -359,7 +364,7 @@ class _Comparison:
         for _, packets, _ in self._old.steps(related, lambda rule: id(rule) in shadowed):
             if not sets.intersection(packets, self._new.passed, self._traffic.ordinary):
                 found.append(packets)
-        return sets.intersection(sets.union(*found), self._dropped)
+        return sets.intersection(sets.union(*found), sets.difference(self._dropped, self._unused))
 
     def report(self, result: TableDifference, removed: Collection[int], added: Collection[int]) -> None:
         """Attribute the differing packets to the lines that act on them."""

@@ -104,11 +104,14 @@ class Traffic:
             where(Field.PROTOCOL, number) for number in (TCP, UDP, ICMP if self._version == 4 else ICMPV6)
         )
         example = self._sets.example(packets, self.possible, self.ordinary, *common)
+        is_unlisted = Field.SOURCE in example and self._sets.intersection(packets, where(Field.SOURCE, 0))
         for key in (Field.SOURCE, Field.DESTINATION):
             # Such a range holds the addresses that no rule names.
             if key in example and example[key][0] <= _RESERVED[self._version][0][1] + 2:
                 del example[key]
         text = describe_packet(example, self._version)
+        if is_unlisted and Field.SOURCE not in example:
+            text += " from unlisted sources"
         for key, label in _LABELS:
             name = self._matcher.names[key][example.get(key, (0,))[0]]
             if name not in {OTHER_NAME, "new"}:

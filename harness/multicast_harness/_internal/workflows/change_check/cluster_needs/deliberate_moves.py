@@ -17,6 +17,9 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.names import match_device_name
+from multicast_harness._internal.workflows.change_check.cluster_needs.gateway_moves import (
+    has_no_remaining_user,
+)
 from multicast_harness._internal.workflows.change_check.line_diff import SettingChange, Unverified
 from multicast_harness._internal.workflows.change_check.losses import ConnectivityLoss, MlagMismatch
 from multicast_harness._internal.workflows.change_check.needs_check import NeedsCheck
@@ -34,6 +37,7 @@ _ELSEWHERE = IPv4Address("192.0.2.1")
 _OUTGOING = ((UDP, 53), (UDP, 123), (TCP, 443), (TCP, 2049), (TCP, 3260))
 """Some services that a node uses elsewhere: DNS, NTP, HTTPS, NFS and iSCSI."""
 _MOVED = "; this is assumed to be intended, because the cluster keeps all its needs"
+_FOLLOWED = "; all hosts of its VLAN use the new gateway, and nothing else is assumed to use the old address"
 _IDLE = "; this is assumed to be intended, because the node did not use the card on this port"
 _REPAIRED = "; this is assumed to be intended, because it corrects a setting that broke a need"
 _ENABLED = (
@@ -69,7 +73,7 @@ class DeliberateMoves:
             if not is_superseded:
                 yield finding
 
-    def _revise_loss(self, loss: ConnectivityLoss) -> Finding:
+    def _revise_loss(self, loss: ConnectivityLoss) -> Finding:  # noqa: PLR0911  one return per intention
         """Return an assumption if a loss appears to be intended, and otherwise the loss."""
         if isinstance(loss, MlagMismatch):
             return loss
@@ -82,6 +86,8 @@ class DeliberateMoves:
                 return code.assumption(file=file, reason=_ENABLED.format(loss.device))
             if self._is_move(loss):
                 return code.assumption(file=file, reason=loss.reason + _MOVED)
+            if self._renumbers_gateway(loss):
+                return code.assumption(file=file, reason=loss.reason + _FOLLOWED)
             if self._corrects_address(loss) or self._corrects_tagging(loss):
                 return code.assumption(file=file, reason=loss.reason + _REPAIRED)
         return replace(loss, is_lost_redundancy=self._only_carries_links(loss))
@@ -321,6 +327,18 @@ class DeliberateMoves:
             if not is_covered or not self._keeps_gateway(host, address):
                 return False
         return True
+
+    def _renumbers_gateway(self, loss: ConnectivityLoss) -> bool:
+        """Return whether all users of a lost gateway move to another address of the same switch."""
+        gateway = parse_address(loss.address)
+        if loss.device not in self._old.switches or not isinstance(gateway, IPv4Address):
+            return False
+        followed = []
+        for host in self._old.hosts.values():
+            if host.name in self._new.hosts and any(route.gateway == gateway for route in host.routes):
+                addresses = [address for address in host.addresses if gateway in address.value.network]
+                followed += [self._keeps_gateway(host, address) for address in addresses]
+        return bool(followed) and all(followed) and has_no_remaining_user(gateway, self._old, self._new)
 
     def _only_carries_links(self, loss: ConnectivityLoss) -> bool:
         """Return whether a loss affects only corosync links, without which all other needs are met."""

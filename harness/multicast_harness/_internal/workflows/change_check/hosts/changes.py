@@ -180,6 +180,7 @@ def _surroundings(
         disabled_cards=ports.disabled_cards,
         port_delays_s=ports.port_delays_s,
         routers=_routers(switches),
+        old_routers=_routers([other.old.device for other in pairs if other.old.platform.profile]),
         has_cluster=has_cluster,
     )
 

@@ -65,6 +65,8 @@ class Surroundings:
     """The bonds whose switch ports form a matching LAG after the change."""
     routers: Mapping[str, str] = field(default_factory=dict)
     """The switch that has each address afterwards, unless the interface is down, filtered or in a VRF."""
+    old_routers: Mapping[str, str] = field(default_factory=dict)
+    """Like ``routers``, but before the change."""
     has_cluster: bool = False
     """Whether the input describes a cluster, so that it should also show the switch ports of the host."""
 

@@ -36,8 +36,10 @@ from multicast_harness._internal.net.protocols.firewall.rules import (
     FirewallRule,
     UnsupportedRuleError,
 )
+from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.firewall import IP_TOOLS, ListedRule, Table
 from multicast_harness._internal.workflows.change_check.blame import Culprit
+from multicast_harness._internal.workflows.change_check.hosts.corosync_ports import non_member_traffic
 from multicast_harness._internal.workflows.change_check.line_diff import CLUSTER_ONLY, Unverified
 from multicast_harness._internal.workflows.change_check.losses import ConnectivityLoss
 from multicast_harness._internal.workflows.change_check.switches.service_ports import (
@@ -62,6 +64,13 @@ class _RuleChange(NamedTuple):
 
     kind: str
     number: int
+
+
+class _Exemptions(NamedTuple):
+    """The traffic that a firewall may start to drop, as ``compare_tables`` takes it."""
+
+    rules: Sequence[FirewallRule]
+    unused_input: dict[int, FirewallRule]
 
 
 class _RulesetVersion:
@@ -144,7 +153,12 @@ def _has_base_chain(table: Table) -> bool:
 
 
 def firewall_findings(
-    old: Sequence[HostRules], new: Sequence[HostRules], nodes: Sequence[str] | None, *, is_simulated: bool
+    old: Sequence[HostRules],
+    new: Sequence[HostRules],
+    nodes: Sequence[str] | None,
+    *,
+    is_simulated: bool,
+    clusters: Sequence[ClusterConfig] = (),
 ) -> Iterator[_Finding]:
     """Yield the changed lines of a firewall that drop more packets than before, or may do so.
 
@@ -155,11 +169,13 @@ def firewall_findings(
 
     ``nodes`` holds the addresses of the cluster's nodes, if all addresses are known. It is None if the input
     has no cluster, in which case any TCP service may be the purpose of the host.
+    ``clusters`` holds all versions of the cluster configuration. Only their members need corosync's ports.
     """
     if any(rules.tool == "ip6tables" for rules in (*old, *new)):
         is_simulated = False  # The simulation of the cluster's traffic covers only IPv4.
     culprits_by_example: dict[str, list[Culprit]] = {}
-    for place, traffic in _harmful_lines(old, new, nodes, is_simulated=is_simulated):
+    exemptions = _Exemptions(_exemptions(nodes, is_simulated=is_simulated), non_member_traffic(clusters))
+    for place, traffic in _harmful_lines(old, new, exemptions):
         if traffic is None:
             yield place
         elif traffic.exemption is not None:
@@ -177,7 +193,7 @@ def firewall_findings(
 
 
 def _harmful_lines(
-    old: Sequence[HostRules], new: Sequence[HostRules], nodes: Sequence[str] | None, *, is_simulated: bool
+    old: Sequence[HostRules], new: Sequence[HostRules], exemptions: _Exemptions
 ) -> Iterator[tuple[Unverified, DroppedTraffic | None]]:
     """Compare the rules of each tool. Yield each line that may be harmful, with its traffic if known."""
     before, after = _by_tool(old), _by_tool(new)
@@ -194,7 +210,7 @@ def _harmful_lines(
         if is_migrated and is_one_sided:
             obstacle = "the new input does not list the same rules"
         comparison = _RulesetComparison(_RulesetVersion(old_listings), _RulesetVersion(new_listings))
-        yield from comparison.findings(obstacle, nodes, is_simulated=is_simulated)
+        yield from comparison.findings(obstacle, exemptions)
 
 
 def _culprit(place: Unverified) -> Culprit:
@@ -234,13 +250,13 @@ class _RulesetComparison:
         return self._version(change).place(change.number, change.kind, reason)
 
     def findings(
-        self, obstacle: str, nodes: Sequence[str] | None, *, is_simulated: bool
+        self, obstacle: str, exemptions: _Exemptions
     ) -> Iterator[tuple[Unverified, DroppedTraffic | None]]:
         """Yield each line that may be harmful, with the traffic that it affects if that is known."""
         obstacle = obstacle or self._obstacle()
         if not obstacle:
             try:
-                difference = self._compare(_exemptions(nodes, is_simulated=is_simulated))
+                difference = self._compare(exemptions)
             except TooComplexError as error:
                 obstacle = f"the firewall has {len(self._new.rules):,} rules, and comparing it needs {error}"
             else:
@@ -260,11 +276,18 @@ class _RulesetComparison:
             return "the file contains no chains, so other files may use these definitions"
         return ""
 
-    def _compare(self, exemptions: Sequence[FirewallRule]) -> TableDifference:
+    def _compare(self, exemptions: _Exemptions) -> TableDifference:
         removed = {change.number for change in self._changes if change.kind == "removed"}
         added = {change.number for change in self._changes if change.kind == "added"}
         old_tables, new_tables = self._old.parsed.tables, self._new.parsed.tables
-        return compare_tables(old_tables, new_tables, removed=removed, added=added, exemptions=exemptions)
+        return compare_tables(
+            old_tables,
+            new_tables,
+            removed=removed,
+            added=added,
+            exemptions=exemptions.rules,
+            unused_input=exemptions.unused_input,
+        )
 
     def _explain(self, difference: TableDifference) -> Iterator[tuple[Unverified, DroppedTraffic | None]]:
         """Yield the invalid lines, the lines that drop more traffic, and those with an unknown effect."""

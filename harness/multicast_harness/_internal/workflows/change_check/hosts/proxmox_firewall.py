@@ -420,21 +420,38 @@ def _blocked_flows(
             passed, old_rule = old_firewall.decide(flow.direction, old_flows[flow])
             if passed is False:
                 continue  # The connection was already dropped before the change.
+        elif is_knet and _relies_on_replies(flow, flows, old_firewall, after):
+            continue  # The needs report the dependence of a new node or link on connection tracking.
 
         culprit = _blocking_line(old_rule, new_rule, old_firewall, new_firewall)
+        cited = replace(culprit, change="") if has_same_lines else culprit
         # Both ends of a kronosnet link send from the link's port. Conntrack therefore accepts each packet as
         # a reply, unless neither end may send.
         if is_knet and packet.protocol == UDP and _may_either_end_send(flow, flows, after):
-            yield unverified_change(culprit, f"{flow.purpose} passes only if conntrack treats it as a reply")
+            yield unverified_change(cited, f"{flow.purpose} passes only if conntrack treats it as a reply")
         elif passes is None:
             reason = f"{flow.purpose} is dropped, unless an unresolved rule accepts it"
-            yield unverified_change(culprit, reason)
+            yield unverified_change(cited, reason)
         else:
             blocked_purposes.setdefault((flow.node, culprit), []).append(flow.purpose)
     for (node, culprit), purposes in blocked_purposes.items():
         distinct_purposes = ", ".join(dict.fromkeys(purposes))
         reason = f"the firewall of {node} drops traffic between the nodes: {distinct_purposes}"
         yield ConnectivityLoss(device=node, reason=reason, responsible=(culprit,))
+
+
+def _relies_on_replies(
+    flow: _Flow, flows: Mapping[_Flow, Packet], old_firewall: _Firewall, after: Mapping[str, _Firewall]
+) -> bool:
+    """Return whether a connection meets only the existing input policy, and both of its ends may send.
+
+    The default rules of pve-firewall open only the port of link 0, so all other links normally work this way.
+    """
+    for firewall in (old_firewall, after[flow.node]):
+        _, rule = firewall.decide(flow.direction, flows[flow])
+        if rule is None or not rule.is_policy:
+            return False
+    return all(_sending_verdicts(flow, flows, after))
 
 
 def _blocking_line(
@@ -455,11 +472,16 @@ def _may_either_end_send(
     flow: _Flow, flows: Mapping[_Flow, Packet], firewalls: Mapping[str, _Firewall]
 ) -> bool:
     """Return whether the firewall at one end of a connection, or at both ends, may pass outgoing packets."""
+    return any(passes is not False for passes in _sending_verdicts(flow, flows, firewalls))
+
+
+def _sending_verdicts(
+    flow: _Flow, flows: Mapping[_Flow, Packet], firewalls: Mapping[str, _Firewall]
+) -> Iterator[bool | None]:
+    """Yield whether each end of a connection passes its outgoing packets, or None if this is unknown."""
     forward = _Flow(flow.sender, flow.receiver, flow.purpose)
     backward = _Flow(flow.receiver, flow.sender, flow.purpose)
     for outgoing in (forward, backward):
         if outgoing in flows:
             passes, _ = firewalls[outgoing.node].decide(Direction.OUT, flows[outgoing])
-            if passes is not False:
-                return True
-    return False
+            yield passes

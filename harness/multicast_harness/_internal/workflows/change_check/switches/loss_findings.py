@@ -127,6 +127,7 @@ def _findings(removals: Sequence[Removal], switches: Mapping[str, SwitchChange])
             reason=reason,
             cut_off=_labels(removals, switches),
             responsible=switch.culprits(changes),
+            address="" if first.port else first.address,
         )
         return
     if outcome is RemovalOutcome.RENUMBERED and _keeps_settings(switch, port, vlans[0]):

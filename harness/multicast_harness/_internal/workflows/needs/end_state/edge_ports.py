@@ -27,10 +27,13 @@ class EdgePort(NamedTuple):
 
 
 class EdgePorts:
-    """The enabled ports of one state whose far ends are unknown."""
+    """The enabled ports of one state whose far ends are unknown.
 
-    def __init__(self, state: SiteState) -> None:
-        self._state = state
+    With ``trusts_descriptions``, a port is excluded if its description names a node or marks it as spare.
+    """
+
+    def __init__(self, state: SiteState, *, trusts_descriptions: bool = True) -> None:
+        self._state, self._trusts_descriptions = state, trusts_descriptions
 
     def reached_from(self, segments: Iterable[Segment]) -> list[EdgePort]:
         """Return the ports in the broadcast domains of some segments."""
@@ -64,7 +67,7 @@ class EdgePorts:
             for name, port in switch.ports.items():
                 if port.members or state.switching.key_of(switch.name, name) in known:
                     continue
-                description = self._description(switch.name, name)
+                description = self._description(switch.name, name) if self._trusts_descriptions else ""
                 names_node = any(contains_name(description, node) for node in state.setting.nodes)
                 if not names_node and not SPARE.match(description):
                     ends.append((switch.name, name))

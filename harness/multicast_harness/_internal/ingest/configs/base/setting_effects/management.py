@@ -17,7 +17,7 @@ MANAGEMENT_BLOCK = re.compile(
     r"|ip (?:ssh pubkey-chain|dns )|username \S+$|netconf|restconf|nxapi|aruba-central|cli-session"
     r"|archive|log config|logging (?:filter|policy|tls-profile)|call-?home|event-monitor|wsma |ip flow-top"
     r"|flow |telemetry|sflow$|daemon |queue-monitor|monitor |protocol lldp|snmp-server (?:group|context)"
-    r"|reload-type"
+    r"|reload-type|support-assist|mail-server|snmp mib "
     r"|(?:s?ntp|clock|lldp|snmp)$",
     re.IGNORECASE,
 )
@@ -28,6 +28,21 @@ A statement that is indented below any other irrelevant statement is classified 
 
 MANAGEMENT = (
     setting(Effect.ENABLES, "phones learn their VLAN here", r"(?:lldp (?:med )?)?network-policy"),
+    setting(Effect.INTERRUPTS, "the VRF of the management port is not modelled", r"interface management$"),
+    irrelevant(
+        "accounts and sessions",
+        r"[a-z]+-username|userrole|security (?:passwords|authentication failure)|secure-cli|command-alias",
+        r"motd|(?:exec|motd)-banner|session-limit|logout-warning|front-panel-security",
+    ),
+    irrelevant(
+        "management services",
+        r"(?:[st]?ftp|scp|ssh|http|s?ntp|syslog|mail)-server|smtp|webui|gnxi|gnmi\S*|grpc",
+        r"ipv6 (?:name-server|host)|summer-time",
+    ),
+    irrelevant(
+        "inventory and vendor support",
+        r"asset-tag|contact|locator-led|eula-consent|support-assist|util-threshold|process cpu threshold",
+    ),
     irrelevant(
         "monitoring",
         r"snmp\S*|rmon|logging|log|info-center|syslog|sflow|flow|ip flow|netflow|event-history|telemetry",

@@ -132,6 +132,7 @@ SERVICES = (
         r"vtp|max-vlans|primary-vlan|management-vlan|default-vlan-id|[gm]vrp|unknown-vlans",
         r"vrf|ip(?:v6)? (?:vrf|vpn-instance)|routing|profile|hitless-failover|arp|aaa|vsx-sync|cfs",
         r"network (?:parms|protocol|mgmt_vlan|ipv6|javamode)|dot1x",
+        r"switchport forwarding-mode",
         r"/(?:system|tool|ip|ipv6|interface lte)",
         rf"(?:{ROUTEROS_BRIDGE}|{_ROUTEROS_PORT}) arp",
     ),
