@@ -74,9 +74,7 @@ class AddressComparison:
         (old_term,), (new_term,) = removed, added
         old_destination, _, old_gateway = old_term.rpartition(" ")
         new_destination, _, new_gateway = new_term.rpartition(" ")
-        old_router = self.site.routers.get(old_gateway, self.site.old_routers.get(old_gateway))
-        is_same_router = old_router is not None and old_router == self.site.routers.get(new_gateway)
-        return is_same_router and old_destination == new_destination
+        return old_destination == new_destination and self.site.is_same_router(old_gateway, new_gateway)
 
     def _may_compete(self, existing: Counter[str], added: Counter[str]) -> bool:
         """Return whether new routes are in the address family of old ones, and may be preferred."""

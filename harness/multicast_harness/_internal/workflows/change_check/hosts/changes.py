@@ -257,8 +257,29 @@ class _HostChange:
             reason = f"the value of {option} is invalid, so the option or the whole file may be rejected"
             yield self._unverified_line(line, reason)
 
+        renumbered = list(self._renumbered_gateways(changes, site))
         for change in self._unresolved(changes, comparison):
-            yield self._line_finding(change, changes, is_routed=is_routed)
+            yield self._line_finding(change, changes, is_routed=is_routed and change not in renumbered)
+
+    def _renumbered_gateways(
+        self, changes: Sequence[SettingChange], site: Surroundings
+    ) -> Iterator[SettingChange]:
+        """Yield the lines that only replace a gateway with an address of the same switch and subnet."""
+        old, new = self._pair.old.device, self._pair.new.device
+        subnets = [address.network for _, address in ipv4_addresses(new)]
+        for before, after in zip(old.routes, new.routes, strict=False):
+            if not before.gateway or not after.gateway or before.gateway == after.gateway:
+                continue
+            old_gateway, new_gateway = str(before.gateway), str(after.gateway)
+            keeps_subnet = any(before.gateway in subnet and after.gateway in subnet for subnet in subnets)
+            keeps_route = replace(before, gateway=after.gateway) == after
+            if not (keeps_subnet and keeps_route and site.is_same_router(old_gateway, new_gateway)):
+                continue
+            added = {change.text: change for change in changes if change.kind == "added"}
+            for change in changes:
+                new_text = change.text.replace(old_gateway, new_gateway)
+                if change.kind == "removed" and new_text != change.text and new_text in added:
+                    yield from (change, added[new_text])
 
     def _line_finding(
         self, change: SettingChange, changes: Sequence[SettingChange], *, is_routed: bool

@@ -70,6 +70,11 @@ class Surroundings:
     has_cluster: bool = False
     """Whether the input describes a cluster, so that it should also show the switch ports of the host."""
 
+    def is_same_router(self, old_gateway: str, new_gateway: str) -> bool:
+        """Return whether a new gateway is an address of the switch that has or had an old gateway."""
+        old_router = self.routers.get(old_gateway, self.old_routers.get(old_gateway))
+        return old_router is not None and old_router == self.routers.get(new_gateway)
+
     def lacks_port(self, attachment: Attachment) -> bool:
         """Return whether the input of a cluster does not show the switch port of an attachment."""
         return self.has_cluster and attachment.port not in self.carried_vlans
