@@ -1,10 +1,12 @@
 """A limit of the model is reported if a change depends on it, and is a doubt if a mistake is likely."""
 
+import json
 from ipaddress import IPv4Interface
 from pathlib import Path
 
 import pytest
-from multicast_harness import check_change
+from multicast_harness import check_change, rehearse
+from multicast_harness._internal.cli import execute
 from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 
 from support.changes.address_edits.site import NODES, UNUSED, Address, healthy_site, node_address
@@ -106,6 +108,16 @@ def test_blocking_port_depends_on_the_timers_of_an_unknown_root(gateway, is_edge
     report = check(sub("cat1.cfg", "10,60,100", "10,50,60,100"), preparation=preparation, gateway=gateway)
 
     assert status_with("root-timers", report) == ("passed", is_listed)
+    restart = rehearse("old", step=["restart pve1"], lab=False).as_data()
+    assert ("root-timers" in {entry["code"] for entry in restart["assumptions"]}) == is_listed
+
+
+def test_audit_of_blocking_ports_lists_the_root_timers(capsys):
+    Files(healthy_site("undescribed").write(Path("site"))).substitute("cat1.cfg", "^ spanning-tree p.*\n", "")
+
+    execute(["audit", "site", "--json"])
+
+    assert "root-timers" in {entry["code"] for entry in json.loads(capsys.readouterr().out)["assumptions"]}
 
 
 @pytest.mark.parametrize(
@@ -137,3 +149,17 @@ def test_changed_open_vswitch_option_is_listed():
     report = check(sub(INTERFACES, "active-backup", "balance-slb"), preparation=[append(INTERFACES, stanzas)])
 
     assert status_with("uncompared-tool", report) == ("passed", True)
+
+
+@pytest.mark.parametrize("nftables", [0, 1])
+def test_changed_guest_rule_is_listed_with_proxmox_firewall(nftables):
+    guest = "pve1/etc/pve/firewall/100.fw"
+    files = [
+        write("pve1/etc/pve/firewall/cluster.fw", "[OPTIONS]\nenable: 1\n"),
+        write("pve1/etc/pve/nodes/pve1/host.fw", f"[OPTIONS]\nnftables: {nftables}\n"),
+        write(guest, "[OPTIONS]\nenable: 1\n[RULES]\n"),
+    ]
+
+    report = check(append(guest, "IN ACCEPT -p tcp -dport 443\n"), preparation=files)
+
+    assert status_with("uncompared-tool", report) == ("passed", bool(nftables))

@@ -8,8 +8,10 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.plan.assumed_delays import assumed_without_tree
 from multicast_harness._internal.plan.resolve.device_names import chassis_of
 from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.site.port_trees import FORWARD_DELAY_S, USUAL_ROOT_TIMERS
 from multicast_harness._internal.workflows.audit.failures import Inventory
 from multicast_harness._internal.workflows.audit.model import Failure, FailureKind
+from multicast_harness._internal.workflows.audit.returns import blocking_ports
 from multicast_harness._internal.workflows.audit.site import AuditedNetwork
 
 _TIMELINE = "the timeline is ignored, so the network is audited in its initial state"
@@ -51,6 +53,8 @@ def audit_assumptions(
             yield _assume(original, ("traffic",), AssumptionCode.TRAFFIC_IGNORED, _TRAFFIC)
     yield from _possibly_shared_cables(site, inventory)
     yield from assumed_without_tree(site.variant, inventory.switches)
+    if any(port.delay_s >= 2 * FORWARD_DELAY_S for port in blocking_ports(site, inventory)):
+        yield _assume(original, ("network",), AssumptionCode.ROOT_TIMERS, USUAL_ROOT_TIMERS)
 
 
 def _has_rate_limit(site: AuditedNetwork) -> bool:

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.draft.site_network.wiring import SwitchLink
+from multicast_harness._internal.site.port_trees import USUAL_ROOT_TIMERS
 from multicast_harness._internal.workflows.emit.model import SWITCH_RESTART_S, Effect, Scope
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.state import SiteState
@@ -20,6 +21,7 @@ from multicast_harness._internal.workflows.procedures.ordering.transients import
 from multicast_harness._internal.workflows.rehearsal.network import RehearsalNetwork
 from multicast_harness._internal.workflows.rehearsal.schedule import Slot
 from multicast_harness._internal.workflows.replica.linux_states import Section
+from multicast_harness._internal.workflows.replica.site_replica import SOURCE
 
 _TimedStep = tuple[float, Section]
 
@@ -70,6 +72,8 @@ def _silence(ends: list[str], until_s: float) -> Iterator[_TimedStep]:
 
 def length_assumptions(slots: Sequence[Slot]) -> Iterator[Assumption]:
     """Yield the assumed length of each interruption, and the longest that the cluster survives."""
+    if any(map(_has_assumed_delay, slots)):
+        yield AssumptionCode.ROOT_TIMERS.assumption(file=SOURCE, reason=USUAL_ROOT_TIMERS)
     spare_by_row: dict[tuple[str, Effect], float] = {}
     for slot in slots:
         before, after = slot.transition.before, slot.transition.after
@@ -92,6 +96,13 @@ def length_assumptions(slots: Sequence[Slot]) -> Iterator[Assumption]:
             assumed_s=f"{row.length_s:g}",
             survived_s="any" if longest_s is None else f"{longest_s:g}",
         )
+
+
+def _has_assumed_delay(slot: Slot) -> bool:
+    """Return whether a port blocks during a step, for a time that an unknown root bridge may set."""
+    switching = slot.transition.after.switching
+    blocked = {key for phase in slot.phases for key, _ in phase.state.outage.blocked}
+    return any(switching.has_assumed_delay(port) for key, port in switching.ports.items() if key in blocked)
 
 
 def _spare_s(slot: Slot) -> float:

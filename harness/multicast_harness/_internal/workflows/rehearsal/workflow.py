@@ -382,6 +382,7 @@ def _assumptions(request: RehearsalRequest, trial: ProcedureTrial, why_derived: 
         AssumptionCode.FENCING_POLICY,
         AssumptionCode.FENCING_TIMERS,
         AssumptionCode.INTERRUPTION_LENGTH,
+        AssumptionCode.ROOT_TIMERS,
     }
     for entry in (*trial.assumptions, *request.end_state.result.assumptions):
         if entry.code not in superseded:

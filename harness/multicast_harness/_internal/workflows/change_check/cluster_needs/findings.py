@@ -18,7 +18,7 @@ from multicast_harness._internal.workflows.change_check.needs_check import (
 )
 from multicast_harness._internal.workflows.change_check.pairing import DevicePair
 from multicast_harness._internal.workflows.needs.crossings import traced_routes
-from multicast_harness._internal.workflows.needs.end_state.limits import address_assumptions
+from multicast_harness._internal.workflows.needs.end_state.limits import limit_assumptions
 from multicast_harness._internal.workflows.needs.end_state.results import subnet_routes
 from multicast_harness._internal.workflows.needs.start_comparison import start_mismatches
 
@@ -42,7 +42,7 @@ def revise_with_needs(
     revised += list(needs.uncertain_needs(revised))
     revised += needs.listed_faults()
     revised += needs.tracking_assumptions()
-    revised += address_assumptions(needs.before, needs.after, needs.source)
+    revised += limit_assumptions(needs.before, needs.after, needs.source)
     # An address may be idle in OLD, so the paths within the subnets prove nothing about the other needs.
     for trace in (traced_routes, subnet_routes):
         dependencies = LineDependencies((needs.old, needs.new), sites, needs.cablings.possible_ports, trace)

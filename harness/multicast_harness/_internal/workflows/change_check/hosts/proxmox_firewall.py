@@ -278,6 +278,13 @@ class _FirewallComparison:
         new = self._after.firewall(subject, is_on_by_default=is_fragment)
         yield from self._file_findings(subject)
         yield from changed_rules(PurePath(subject.own_file).stem, old, new, nodes=None, is_simulated=False)
+        # A guest can migrate to any node.
+        host_files = [self._after.parse(key, Scope.HOST, subject.cluster) for key in self._keys(_HOST)]
+        if any(map(_selects_nftables, host_files)):
+            yield AssumptionCode.UNCOMPARED_TOOL.assumption(
+                file=self._files[subject.own_file].member.name,
+                reason="proxmox-firewall is assumed to filter this guest as pve-firewall does",
+            )
 
     def _is_guessed(self, subject: _Subject) -> bool:
         """Return whether a file is taken for that of a guest, although its name is not a guest's number."""

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.site.devices import STANDARD_MTU
 from multicast_harness._internal.site.host_settings.tool_doubts import uncompared_options
-from multicast_harness._internal.site.port_trees import FORWARD_DELAY_S
+from multicast_harness._internal.site.port_trees import USUAL_ROOT_TIMERS
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.delivery import Health
@@ -21,13 +21,10 @@ from multicast_harness._internal.workflows.needs.end_state.subnets import (
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.needs.switching import AccessList
 
-USUAL_ROOT_TIMERS = (
-    f"a root bridge outside the input is assumed to have a forward delay of at most {FORWARD_DELAY_S:g} s"
-)
 _Limit = tuple[AssumptionCode, str]
 
 
-def address_assumptions(old: Assessment, new: Assessment, source: str) -> Iterator[Assumption]:
+def limit_assumptions(old: Assessment, new: Assessment, source: str) -> Iterator[Assumption]:
     """Yield the limits that concern a change. ``source`` is the name of corosync.conf."""
     gateways = Gateways(old, new)
     limits = (
