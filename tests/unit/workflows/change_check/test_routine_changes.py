@@ -71,6 +71,63 @@ def test_gateway_that_remains_a_name_server_is_lost():
     assert check([*NO_BRIDGES, NO_PRINTER], edits).status == "failed"
 
 
+@pytest.mark.parametrize(
+    ("files", "setting", "gateway", "health"),
+    [
+        (INTERFACES, "gateway 10.15.10.1", "10.15.10.1", "broken"),
+        (INTERFACES, "gateway 10.51.10.255", "10.51.10.255", "broken"),
+        (FIRST, "gateway 10.51.10.2", "10.51.10.2", "broken"),
+        (FIRST, "gateway 10.51.10.12", "10.51.10.12", "broken"),
+        (FIRST, "gateway 10.51.10.11", "10.51.10.1", "broken"),
+        (FIRST, "", "10.51.10.1", "broken"),
+        (FIRST, "gateway 10.15.10.1\n\tpointopoint 10.15.10.1", "10.15.10.1", "unknown"),
+        (FIRST, "up ip route add default via 10.15.10.1 dev vmbr0.10 onlink", "10.15.10.1", "unknown"),
+    ],
+    ids=["other subnet", "broadcast", "typo", "peer", "own address", "dropped", "point-to-point", "on-link"],
+)
+def test_wrong_gateway_breaks_its_need(files, setting, gateway, health):
+    needs = check([], [sub(files, "gateway .*", setting)]).as_data()["needs"]
+
+    worse = {need["name"]: need["after"] for need in needs if need["is_worse"]}
+    assert worse == {f"gateway:{gateway}": health}
+
+
+def test_joining_node_needs_the_gateway_of_the_members():
+    for side in ("old", "new"):
+        healthy_site().write(Path(side))
+    shutil.rmtree("old/pve3")
+    sub("corosync.conf", r"node \{[^}]*pve3[^}]*\}", "")(Files(Path("old")))
+    sub("pve3/etc/network/interfaces", "gateway .*", "")(Files(Path("new")))
+
+    needs = check_change("old", "new").as_data()["needs"]
+
+    assert [need["name"] for need in needs if need["after"] == "broken"] == ["gateway:10.51.10.1"]
+
+
+@pytest.mark.parametrize(("native_vlan", "is_doubted"), [(10, False), (100, True)])
+def test_need_decides_a_gateway_that_moves_to_another_interface(native_vlan, is_doubted):
+    overlay = before_end("interface Vxlan1\n vxlan vlan 100 vni 10100")
+    edits = [
+        sub(FIRST, r"vmbr0\.10\b", "vmbr0"),
+        sub("cat1.cfg", r"pve1 eno1\n.*", f"pve1 eno1\n switchport trunk native vlan {native_vlan}"),
+    ]
+
+    assert any("gateway" in doubt.text for doubt in check([overlay], edits).unverified) == is_doubted
+
+
+def test_gateway_may_move_to_a_virtual_address_of_its_router():
+    virtual = sub("cat1.cfg", "interface Vlan10\n", "interface Vlan10\n standby 1 ip 10.51.10.254\n")
+    assert check([virtual], [sub(INTERFACES, "gateway .*", "gateway 10.51.10.254")]).status == "passed"
+
+
+@pytest.mark.parametrize(("interface", "status"), [("eno3", "passed"), ("vmbr0", "failed")])
+def test_corosync_port_may_be_restricted_to_its_interface(interface, status):
+    preparation = [write(f"{node}/etc/nftables.conf", RULES) for node in NODES]
+    rule = f'iifname {{ "lo", "{interface}" }} udp dport 5405'
+
+    assert check(preparation, [sub("pve1/etc/nftables.conf", "udp dport 5405", rule)]).status == status
+
+
 def test_advice_after_a_loss_leads_to_a_verdict():
     advice = check([], [*MOVE_GATEWAY, before_end("frobnicate all")]).advice
     losses, doubts = re.findall(r"--accept-loss ([^\s;]+)", advice), re.findall(r"--accept ([^\s;]+)", advice)

@@ -547,11 +547,12 @@ class ChangeCheck:
             matched_bonds=self._matched_lags.bonds,
         )
         nodes = inventory.node_addresses if self._today.cluster else None
+        hosts = self._pairing.host_versions()
         for old_rules, new_rules in self._pairing.firewalls:
             files = {rules.source for rules in new_rules}
             is_simulated = has_workload and are_fully_modelled(files, self._networks.planned_cluster)
             yield from firewall_findings(
-                old_rules, new_rules, nodes, is_simulated=is_simulated, clusters=self._clusters
+                old_rules, new_rules, nodes, is_simulated=is_simulated, clusters=self._clusters, hosts=hosts
             )
 
     @cached_property

@@ -160,13 +160,16 @@ def _moved_settings(
 def ignored_lines(configuration: Configuration, other: Configuration) -> Iterator[Line]:
     """Yield the lines that another version lacks, and that ``changed_settings`` ignores."""
     unmatched = Counter(line.text.strip() for line in other.ledger.lines)
-    for line in configuration.ledger.lines:
+    # Among lines with the same text, those that stay on their interface are matched first.
+    kept = {(line.text, *other.ledger.subjects(line)) for line in other.ledger.lines}
+    ledger = configuration.ledger
+    for line in sorted(ledger.lines, key=lambda line: (line.text, *ledger.subjects(line)) not in kept):
         text = line.text.strip()
         if unmatched[text] > 0:
             unmatched[text] -= 1
             continue
         has_words = any(character.isalnum() for character in text)
-        if has_words and _is_ignored(configuration.ledger, line):
+        if has_words and _is_ignored(ledger, line):
             yield line
 
 

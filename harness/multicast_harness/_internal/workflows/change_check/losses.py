@@ -57,6 +57,16 @@ class PossibleLoss(Unverified):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class MovedGateway(Unverified):
+    """A changed gateway line, which is harmless if the host still reaches its routers.
+
+    ``host_file`` is the source of the host's new configuration.
+    """
+
+    host_file: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class IntendedLoss:
     """A value of ``--accept-loss``: a port, a device or a set of VLANs that may lose connectivity."""
 

@@ -93,6 +93,11 @@ class Pairing:
     new_switches: list[Configuration] = field(default_factory=list)
     findings: list[Unverified | Assumption] = field(default_factory=list)
 
+    def host_versions(self) -> list[Device]:
+        """Return the old and the new version of each device that is not a switch."""
+        pairs = [pair for pair in self.devices if not pair.old.platform.profile]
+        return [pair.old.device for pair in pairs] + [pair.new.device for pair in pairs]
+
 
 def pair_devices(old: Sequence[InputFile], new: Sequence[InputFile]) -> Pairing:
     """Match the devices in two sets of files."""

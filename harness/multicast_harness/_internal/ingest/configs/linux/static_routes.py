@@ -5,11 +5,13 @@ The functions do not decide the status of a line, because the simulation does no
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from contextlib import suppress
 from ipaddress import ip_address, ip_network
 from itertools import pairwise
 
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness._internal.ingest.configs.linux.bridge_settings import parse_unsigned
 from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link
 from multicast_harness._internal.site.hosts import HostRoute
@@ -18,6 +20,10 @@ DEFAULT = "default"
 _MAIN_TABLE = frozenset({"", "0", "254", "main"})
 _NETWORK_MANAGER_METRICS = {Kind.BOND: 300, Kind.VLAN: 400, Kind.BRIDGE: 425, Kind.VXLAN: 500}
 _ETHERNET_METRIC = 100
+_ON_LINK = re.compile(
+    r"on-?link(?!\W+(?:no|false|off|0)\b)|pointopoint|\bpeer\b|scope[:= ]+link", re.IGNORECASE
+)
+_GATEWAY_SETTING = re.compile(r"(?:gateway[46]?|via)[ \t:=]+(?P<address>\S+)", re.IGNORECASE)
 
 
 def add_route(
@@ -71,3 +77,14 @@ def network_manager_metric(link: Link, configured: str) -> str:
     if configured.isdecimal():
         return configured
     return str(_NETWORK_MANAGER_METRICS.get(link.kind, _ETHERNET_METRIC))
+
+
+def allows_remote_gateway(ledger: LineCoverage) -> bool:
+    """Return whether a host's files explicitly provide for a gateway outside its subnets."""
+    return any(_ON_LINK.search(line.text.partition("#")[0]) for line in ledger.lines)
+
+
+def sets_only_gateway(text: str, route: HostRoute) -> bool:
+    """Return whether a line sets the gateway of a route, and no other attribute."""
+    match = _GATEWAY_SETTING.fullmatch(text.strip())
+    return match is not None and match["address"].strip("'\"") == str(route.gateway)

@@ -21,7 +21,11 @@ from multicast_harness._internal.workflows.change_check.cluster_needs.gateway_mo
     has_no_remaining_user,
 )
 from multicast_harness._internal.workflows.change_check.line_diff import SettingChange, Unverified
-from multicast_harness._internal.workflows.change_check.losses import ConnectivityLoss, MlagMismatch
+from multicast_harness._internal.workflows.change_check.losses import (
+    ConnectivityLoss,
+    MlagMismatch,
+    MovedGateway,
+)
 from multicast_harness._internal.workflows.change_check.needs_check import NeedsCheck
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.catalogue import Need, NeedKind
@@ -101,6 +105,8 @@ class DeliberateMoves:
         """Return whether the evaluation of the needs covers an unverified file or line."""
         if finding.is_new_file:
             return finding.file in self._new_files
+        if isinstance(finding, MovedGateway):
+            return finding.host_file in self._files_with_kept_gateways
         place = finding.file, finding.line
         is_repair = place in self._repair_lines or place in self._ttl_lines
         if is_repair and not finding.needs_input:
@@ -108,6 +114,20 @@ class DeliberateMoves:
         if place in enabling_lines:
             return True
         return place in self._node_list_lines and self._check.replaces_link_simulations
+
+    @cached_property
+    def _files_with_kept_gateways(self) -> set[str]:
+        """The network files of the nodes that keep their addresses, and still reach the same routers."""
+        sources = set()
+        for node in self._old.running.keys() & self._new.running.keys():
+            old, new = self._old.hosts[node], self._new.hosts[node]
+            routed = [address for address in old.addresses if _has_gateway(old, address)]
+            is_kept = all(new.find(own.value.ip) and self._keeps_gateway(old, own) for own in routed)
+            gateways = [route.gateway for route in new.device.routes if route.gateway]
+            are_reached = all(self._works(gateway_need(gateway)) for gateway in gateways)
+            if new.configuration and routed and is_kept and are_reached:
+                sources.add(new.configuration.ledger.source)
+        return sources
 
     @cached_property
     def _ttl_lines(self) -> set[tuple[str, int]]:

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from functools import lru_cache
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 
+from multicast_harness._internal.ingest.configs.linux.static_routes import allows_remote_gateway
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.site.attachments import FrameTracer
 from multicast_harness._internal.workflows.change_check.hosts.differences import (
@@ -18,7 +19,6 @@ from multicast_harness._internal.workflows.change_check.hosts.differences import
 )
 from multicast_harness._internal.workflows.change_check.hosts.routes import (
     DEFAULT,
-    allows_remote_gateway,
     count_separated_routes,
     route_terms,
     routed_prefixes,
@@ -87,7 +87,7 @@ class AddressComparison:
 
     def _unreachable_gateway(self, removed: Counter[str], added: Counter[str]) -> str:
         """Return a new gateway outside the host's subnets that replaces one inside them, or else ""."""
-        if allows_remote_gateway(self.new):
+        if allows_remote_gateway(self.new.ledger):
             return ""
         if not any(self._is_in_subnet(gateway) for gateway in _ipv4_gateways(removed)):
             return ""

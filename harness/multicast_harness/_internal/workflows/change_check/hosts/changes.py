@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import asdict, replace
 from functools import partial
 
 from multicast_harness._internal.assumptions import AssumptionCode
@@ -13,6 +13,7 @@ from multicast_harness._internal.ingest.bundles.file_sets import INCLUDE, Networ
 from multicast_harness._internal.ingest.configs.base.line_rules import Effect, Impact, Rule
 from multicast_harness._internal.ingest.configs.linux.links import vlan_list
 from multicast_harness._internal.ingest.configs.linux.option_effects import rule_for
+from multicast_harness._internal.ingest.configs.linux.static_routes import sets_only_gateway
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.hosts.uplinks import (
     ipv4_addresses,
@@ -56,7 +57,7 @@ from multicast_harness._internal.workflows.change_check.hosts.validation import 
 from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import UNNAMED_HOST
 from multicast_harness._internal.workflows.change_check.inventory import Inventory
 from multicast_harness._internal.workflows.change_check.line_diff import SettingChange, Unverified
-from multicast_harness._internal.workflows.change_check.losses import ConnectivityLoss
+from multicast_harness._internal.workflows.change_check.losses import ConnectivityLoss, MovedGateway
 from multicast_harness._internal.workflows.change_check.pairing import DevicePair
 
 _MAX_PARSES = 60
@@ -185,13 +186,14 @@ def _surroundings(
     )
 
 
-def _routers(switches: Sequence[Device]) -> dict[str, str]:
-    routers = {}
+def _routers(switches: Sequence[Device]) -> dict[str, set[tuple[str, str]]]:
+    routers: dict[str, set[tuple[str, str]]] = {}
     for switch in switches:
         for name, address in ipv4_addresses(switch):
             interface = switch.routed.get(name)
-            if interface is not None and not (interface.is_down or interface.vrf or interface.acl_in):
-                routers[str(address.ip)] = switch.host
+            if interface is not None and not (interface.is_down or interface.acl_in):
+                for text in (str(address), *interface.virtual_addresses):
+                    routers.setdefault(without_prefix(text), set()).add((switch.host, interface.vrf))
     return routers
 
 
@@ -257,29 +259,32 @@ class _HostChange:
             reason = f"the value of {option} is invalid, so the option or the whole file may be rejected"
             yield self._unverified_line(line, reason)
 
-        renumbered = list(self._renumbered_gateways(changes, site))
+        keeps_routers = self._keeps_routers(site)
         for change in self._unresolved(changes, comparison):
-            yield self._line_finding(change, changes, is_routed=is_routed and change not in renumbered)
+            finding = self._line_finding(change, changes, is_routed=is_routed)
+            if keeps_routers and isinstance(finding, Unverified) and self._sets_stored_gateway(change):
+                finding = MovedGateway(**asdict(finding), host_file=self._pair.new.ledger.source)
+            yield finding
 
-    def _renumbered_gateways(
-        self, changes: Sequence[SettingChange], site: Surroundings
-    ) -> Iterator[SettingChange]:
-        """Yield the lines that only replace a gateway with an address of the same switch and subnet."""
-        old, new = self._pair.old.device, self._pair.new.device
-        subnets = [address.network for _, address in ipv4_addresses(new)]
-        for before, after in zip(old.routes, new.routes, strict=False):
-            if not before.gateway or not after.gateway or before.gateway == after.gateway:
-                continue
-            old_gateway, new_gateway = str(before.gateway), str(after.gateway)
-            keeps_subnet = any(before.gateway in subnet and after.gateway in subnet for subnet in subnets)
-            keeps_route = replace(before, gateway=after.gateway) == after
-            if not (keeps_subnet and keeps_route and site.is_same_router(old_gateway, new_gateway)):
-                continue
-            added = {change.text: change for change in changes if change.kind == "added"}
-            for change in changes:
-                new_text = change.text.replace(old_gateway, new_gateway)
-                if change.kind == "removed" and new_text != change.text and new_text in added:
-                    yield from (change, added[new_text])
+    def _keeps_routers(self, site: Surroundings) -> bool:
+        """Return whether each route keeps its destination, its metric and its router."""
+        old_routes, new_routes = self._pair.old.device.routes, self._pair.new.device.routes
+        if len(old_routes) != len(new_routes):
+            return False
+        for old, new in zip(old_routes, new_routes, strict=True):
+            if (old.destination, old.metric) != (new.destination, new.metric):
+                return False
+            if old.gateway != new.gateway and not site.is_same_router(str(old.gateway), str(new.gateway)):
+                return False
+        return True
+
+    def _sets_stored_gateway(self, change: SettingChange) -> bool:
+        """Return whether a changed line only sets the gateway of a route in the main table."""
+        version = self._pair.old if change.kind == "removed" else self._pair.new
+        line = change.setting.line
+        # A route of netplan or networkd may start with its destination, on the previous line.
+        routes = [route for route in version.device.routes if route.line in {line.number - 1, line.number}]
+        return any(sets_only_gateway(line.text, route) for route in routes)
 
     def _line_finding(
         self, change: SettingChange, changes: Sequence[SettingChange], *, is_routed: bool

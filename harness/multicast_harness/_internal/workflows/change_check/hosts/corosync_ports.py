@@ -4,11 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.net.protocols.firewall.conditions import AnyOf, Field, exactly
+from multicast_harness._internal.ingest.draft.hosts.uplinks import ipv4_addresses
+from multicast_harness._internal.net.protocols.firewall.conditions import (
+    AnyOf,
+    Field,
+    NameCondition,
+    RangeCondition,
+    exactly,
+)
 from multicast_harness._internal.net.protocols.firewall.packet import UDP
 from multicast_harness._internal.net.protocols.firewall.rules import FirewallRule
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.cluster import ClusterConfig, Transport
+from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.workflows.needs.catalogue import knet_port
 from multicast_harness._internal.workflows.needs.state import parse_address
 
@@ -16,8 +24,8 @@ _STANDARD_PORTS = range(5404, 5413)
 _MEMBERS_ONLY = "only the ring addresses in the node list are assumed to send to corosync's ports"
 
 
-def non_member_traffic(clusters: Sequence[ClusterConfig]) -> dict[int, FirewallRule]:
-    """Return an exemption for each IP version, given all versions of the cluster configuration.
+def non_member_traffic(clusters: Sequence[ClusterConfig], hosts: Sequence[Device]) -> dict[int, FirewallRule]:
+    """Return an exemption for each IP version, given all versions of the cluster and of its hosts.
 
     The result is empty unless the node lists contain the addresses of all members.
     """
@@ -26,14 +34,28 @@ def non_member_traffic(clusters: Sequence[ClusterConfig]) -> dict[int, FirewallR
         return {}
     exemptions = {}
     for version in (4, 6):
-        options = []
+        options: list[tuple[RangeCondition | NameCondition, ...]] = []
         for port, addresses in senders.items():
             members = sorted(int(address) for address in addresses if address.version == version)
             from_others = exactly(Field.SOURCE, *members, negated=True)
             options.append((exactly(Field.DESTINATION_PORT, port), from_others))
+            if interfaces := _ring_interfaces(addresses, hosts):
+                elsewhere = NameCondition(field=Field.IN_INTERFACE, names=("lo", *interfaces), negated=True)
+                options.append((exactly(Field.DESTINATION_PORT, port), elsewhere))
         conditions = exactly(Field.PROTOCOL, UDP), AnyOf(options=tuple(options))
         exemptions[version] = FirewallRule(text=_MEMBERS_ONLY, conditions=conditions)
     return exemptions
+
+
+def _ring_interfaces(senders: set[Address], hosts: Sequence[Device]) -> list[str]:
+    """Return the interfaces in the senders' subnet, or nothing if a sender is unknown or may be routed."""
+    names, found = set(), set()
+    for host in hosts:
+        for name, address in ipv4_addresses(host):
+            if all(sender in address.network for sender in senders):
+                names.add(name)
+                found.add(address.ip)
+    return sorted(names) if senders <= found else []
 
 
 def _senders_by_port(clusters: Sequence[ClusterConfig]) -> dict[int, set[Address]]:

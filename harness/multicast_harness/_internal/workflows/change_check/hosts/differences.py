@@ -63,17 +63,17 @@ class Surroundings:
     """The time for which the switch port of each card blocks after link-up, if that port is known."""
     matched_bonds: Collection[str] = ()
     """The bonds whose switch ports form a matching LAG after the change."""
-    routers: Mapping[str, str] = field(default_factory=dict)
-    """The switch that has each address afterwards, unless the interface is down, filtered or in a VRF."""
-    old_routers: Mapping[str, str] = field(default_factory=dict)
+    routers: Mapping[str, set[tuple[str, str]]] = field(default_factory=dict)
+    """The switches and VRFs that have each address afterwards, unless the interface is down or filtered."""
+    old_routers: Mapping[str, set[tuple[str, str]]] = field(default_factory=dict)
     """Like ``routers``, but before the change."""
     has_cluster: bool = False
     """Whether the input describes a cluster, so that it should also show the switch ports of the host."""
 
     def is_same_router(self, old_gateway: str, new_gateway: str) -> bool:
         """Return whether a new gateway is an address of the switch that has or had an old gateway."""
-        old_router = self.routers.get(old_gateway, self.old_routers.get(old_gateway))
-        return old_router is not None and old_router == self.routers.get(new_gateway)
+        old_routers = self.routers.get(old_gateway) or self.old_routers.get(old_gateway, set())
+        return bool(old_routers) and old_routers <= self.routers.get(new_gateway, set())
 
     def lacks_port(self, attachment: Attachment) -> bool:
         """Return whether the input of a cluster does not show the switch port of an attachment."""

@@ -37,6 +37,7 @@ from multicast_harness._internal.net.protocols.firewall.rules import (
     UnsupportedRuleError,
 )
 from multicast_harness._internal.site.cluster import ClusterConfig
+from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.firewall import IP_TOOLS, ListedRule, Table
 from multicast_harness._internal.workflows.change_check.blame import Culprit
 from multicast_harness._internal.workflows.change_check.hosts.corosync_ports import non_member_traffic
@@ -159,6 +160,7 @@ def firewall_findings(
     *,
     is_simulated: bool,
     clusters: Sequence[ClusterConfig] = (),
+    hosts: Sequence[Device] = (),
 ) -> Iterator[_Finding]:
     """Yield the changed lines of a firewall that drop more packets than before, or may do so.
 
@@ -170,11 +172,14 @@ def firewall_findings(
     ``nodes`` holds the addresses of the cluster's nodes, if all addresses are known. It is None if the input
     has no cluster, in which case any TCP service may be the purpose of the host.
     ``clusters`` holds all versions of the cluster configuration. Only their members need corosync's ports.
+    ``hosts`` holds all versions of the hosts, which show the interfaces of the rings.
     """
     if any(rules.tool == "ip6tables" for rules in (*old, *new)):
         is_simulated = False  # The simulation of the cluster's traffic covers only IPv4.
     culprits_by_example: dict[str, list[Culprit]] = {}
-    exemptions = _Exemptions(_exemptions(nodes, is_simulated=is_simulated), non_member_traffic(clusters))
+    exemptions = _Exemptions(
+        _exemptions(nodes, is_simulated=is_simulated), non_member_traffic(clusters, hosts)
+    )
     for place, traffic in _harmful_lines(old, new, exemptions):
         if traffic is None:
             yield place

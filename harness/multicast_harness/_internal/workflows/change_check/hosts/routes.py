@@ -13,8 +13,6 @@ from multicast_harness._internal.ingest.configs.read import Configuration
 DEFAULT = "default"
 """The term that counts the default routes."""
 _KEYFILE_GATEWAY = re.compile(r"address\w*=[^,]+,(?P<gateway>[\da-f.:]+)")
-_ON_LINK = re.compile(r"on-?link|pointopoint|peer|scope:? link", re.IGNORECASE)
-"""Matches the settings with which a gateway can be outside the subnets of a host."""
 _DEFAULT_ROUTE = re.compile(r"gateway\d?[ :=]|\bdefault\b|(?:0\.0\.0\.0|::)/0|DEFAULTGW", re.IGNORECASE)
 _SEPARATES_ROUTE = re.compile(r"(?:metric|table|vrf)[ :=]+(?!0\b)\w", re.IGNORECASE)
 _NO_DEFAULT_ROUTE = re.compile(r"DEFROUTE=\W?no|never-default=true")
@@ -74,8 +72,3 @@ def routed_prefixes(configuration: Configuration) -> list[str]:
 def count_separated_routes(configuration: Configuration) -> int:
     """Count the lines that give a route a metric, a table or a VRF."""
     return sum(_SEPARATES_ROUTE.search(line.text) is not None for line in configuration.ledger.lines)
-
-
-def allows_remote_gateway(configuration: Configuration) -> bool:
-    """Return whether a host can use a gateway outside its subnets."""
-    return any(_ON_LINK.search(line.text) for line in configuration.ledger.lines)

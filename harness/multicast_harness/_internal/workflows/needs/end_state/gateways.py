@@ -9,8 +9,10 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from ipaddress import IPv4Network
 from typing import NamedTuple
 
+from multicast_harness._internal.ingest.configs.linux.static_routes import allows_remote_gateway
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.ingest.draft.site_network.wiring import STAND_IN
 from multicast_harness._internal.net.wire.membership import Address
@@ -25,6 +27,7 @@ from multicast_harness._internal.workflows.needs.end_state.subnets import (
     is_internal,
 )
 
+_DEFAULT_ROUTE = IPv4Network("0.0.0.0/0")
 _DESCRIBE_PORT = 'add "gateway" to the description of the port that leads to the gateway, in OLD and NEW'
 
 
@@ -55,6 +58,22 @@ class Gateways:
                 elif not host.has_unknown_address and not gateway.is_link_local:
                     reason = f"no active interface of {host.name} is in the subnet of {gateway}"
                     yield host.name, gateway, ConnectionOutcome(Health.BROKEN, reason)
+            if missing := self._missing_default_gateway(host):
+                reason = f"{host.name} has no default route through a gateway"
+                yield host.name, missing, ConnectionOutcome(Health.BROKEN, reason)
+
+    def _missing_default_gateway(self, host: Host) -> Address | None:
+        """Return the default gateway that a node loses, or that all members except a joining node have."""
+        if host.has_unknown_address or _default_gateways(host):
+            return None
+        if host.name not in self._old.state.running:
+            by_peer = [set(_default_gateways(peer)) for peer in configured_nodes(self._old.state)]
+            return min(set.intersection(*by_peer), key=int, default=None) if by_peer else None
+        old_host = self._old.state.hosts[host.name]
+        if old_host.configuration is None:
+            return None
+        usable = _gateway_interfaces(old_host)
+        return next((gateway for gateway in _default_gateways(old_host) if gateway in usable), None)
 
     def why_lease_is_uncertain(self, host: Host, interface: str) -> str:
         """Return why an interface may lose its DHCP server, which is located like a gateway, if it may."""
@@ -107,6 +126,8 @@ class Gateways:
         entry = self._current.tracer.entrance(host, interface)
         if not entry.segments:
             return entry.failure
+        if fault := self._address_fault(host, interface, gateway) or self._peer_mismatch(host, gateway):
+            return ConnectionOutcome(Health.BROKEN, fault)
         owners = _owners(self._current, gateway)
         if owners:
             outcome = self._reach_owner(entry.segments, owners)
@@ -120,18 +141,45 @@ class Gateways:
         else:
             outcome = self._reach_new_gateway(entry.segments)
         if outcome.health is Health.HEALTHY:
-            return self._subnet_fault(host, interface, gateway) or outcome
+            return outcome
         return replace(outcome, reason=f"{entry.description}, but {outcome.reason}", is_guess=entry.is_guess)
 
-    def _subnet_fault(self, host: Host, interface: str, gateway: Address) -> ConnectionOutcome | None:
-        """Return why a gateway cannot reply, or None. ifupdown accepts a gateway outside the subnet."""
+    def _address_fault(self, host: Host, interface: str, gateway: Address) -> str:
+        """Return why a gateway cannot reply, if so. ifupdown accepts a gateway outside the subnet."""
         addresses = [own.value for own in host.addresses if own.interface == interface]
+        addresses = [own for own in addresses if own.version == gateway.version]
+        for subnet in (own.network for own in addresses):
+            has_broadcast = isinstance(subnet, IPv4Network) and subnet.prefixlen < subnet.max_prefixlen - 1
+            if has_broadcast and gateway == subnet.broadcast_address:
+                return f"the gateway of {host.name} is the broadcast address of {subnet}"
         is_near = any(gateway in own.network or own.network.num_addresses == 1 for own in addresses)
+        if is_near or gateway.is_link_local:
+            return ""
         old_host = self._old.state.hosts.get(host.name)
-        is_tested = old_host is not None and all(old_host.find(own.ip) for own in addresses)
-        if is_near or is_tested or gateway.is_link_local:
-            return None
-        return ConnectionOutcome(Health.BROKEN, f"{interface} of {host.name} is not in the gateway's subnet")
+        keeps_addresses = old_host is not None and all(old_host.find(own.ip) for own in addresses)
+        if old_host is not None and gateway in _gateway_interfaces(old_host):
+            is_plausible = keeps_addresses
+        elif _owners(self._current, gateway) or self._old_domains(gateway):
+            is_plausible = keeps_addresses and _expects_remote_gateway(host, gateway)
+        else:
+            is_plausible = _expects_remote_gateway(host, gateway)
+        return "" if is_plausible else f"{interface} of {host.name} is not in the gateway's subnet"
+
+    def _peer_mismatch(self, host: Host, gateway: Address) -> str:
+        """Describe a new default gateway that no switch has, if the rest of its subnet agrees on another."""
+        state = self._current.state
+        is_known = gateway in state.switching.address_owners or self._old_domains(gateway)
+        if is_known or _owners(self._old, gateway).keys() - state.running.keys():
+            return ""
+        users: Counter[Address] = Counter()
+        for peer in configured_nodes(state):
+            subnets = [own.value.network for own in peer.addresses if gateway in own.value.network]
+            if peer is not host and subnets:
+                users.update(other for other in _default_gateways(peer) if other in subnets[0])
+        if _default_gateways(host) != [gateway] or gateway in users or len(users) != 1:
+            return ""
+        (usual,) = users
+        return f"only {host.name} uses this gateway, which no switch has; the other nodes use {usual}"
 
     def _reach_owner(
         self, segments: Sequence[Segment], owners: dict[str, list[Segment]]
@@ -200,6 +248,19 @@ class Gateways:
 
 def _gateway_interfaces(host: Host) -> dict[Address, str]:
     return {route.gateway: route.interface for route in host.routes if route.gateway is not None}
+
+
+def _default_gateways(host: Host) -> list[Address]:
+    """Return the configured IPv4 default gateways. An IPv6 host may also learn its gateway from a router."""
+    gateways = [route.gateway for route in host.device.routes if route.destination == _DEFAULT_ROUTE]
+    return [gateway for gateway in gateways if gateway is not None and not host.find(gateway)]
+
+
+def _expects_remote_gateway(host: Host, gateway: Address) -> bool:
+    """Return whether a setting, a route or an unknown address may put a gateway on a host's link."""
+    has_route = any(route.gateway is None and gateway in route.destination for route in host.routes)
+    has_setting = host.configuration is not None and allows_remote_gateway(host.configuration.ledger)
+    return has_route or has_setting or host.has_unknown_address
 
 
 def _switch_addresses(assessment: Assessment, segments: Iterable[Segment]) -> set[str]:
