@@ -31,9 +31,9 @@ def test_mistaken_remedy_fails(remedy, tmp_path):
     assert quorum_health(report) == ("broken", "broken")
 
 
-def test_mistaken_remedy_without_evidence_is_unverified_only_if_a_default_decides(remedy, tmp_path):
+def test_mistaken_remedy_fails_without_evidence_too(remedy, tmp_path):
     old, new = remedy.write(remedy.mistaken, tmp_path)
 
     report = check_change(old, new, require_healthy=True, lab=False)
 
-    assert report.status == ("unverified" if remedy.probe else "failed"), report.verdict
+    assert report.status == "failed", report.verdict
