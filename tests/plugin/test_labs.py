@@ -82,9 +82,14 @@ def _lab_of(parent: subprocess.Popen[str], tmp_path: Path) -> int:
         assert time.monotonic() < deadline_s, "no datagram ever arrived in the lab"
         assert parent.poll() is None, parent.communicate()
         time.sleep(0.02)
-    children = Path(f"/proc/{parent.pid}/task/{parent.pid}/children").read_text(encoding="ascii")
-    (child,) = (int(pid) for pid in children.split())
+    own = _namespace("/proc/self/ns/net")
+    (child,) = (pid for pid in _children(parent) if _namespace(f"/proc/{pid}/ns/net") != own)
     return child
+
+
+def _children(parent: subprocess.Popen[str]) -> list[int]:
+    """Return the lab's process and the helper that watches the processors."""
+    return list(map(int, Path(f"/proc/{parent.pid}/task/{parent.pid}/children").read_bytes().split()))
 
 
 def _namespace(path: str) -> str:
@@ -110,7 +115,7 @@ def test_a_killed_parent_leaves_no_lab(
     links = sorted(os.listdir("/sys/class/net"))  # noqa: PTH208  names, not paths
     parent = start("multicast_harness", "run", "small.scenario.yaml")
     child = _lab_of(parent, tmp_path)
-    pidfd = pidfd_open(child)
+    pidfds = list(map(pidfd_open, _children(parent)))
     # While the namespace is open, the kernel cannot reuse its inode number for the lab of another test.
     with Path(f"/proc/{child}/ns/net").open("rb") as pinned:
         namespace = _namespace(f"/proc/self/fd/{pinned.fileno()}")
@@ -119,8 +124,9 @@ def test_a_killed_parent_leaves_no_lab(
         parent.send_signal(number)
         parent.wait(LIMIT_S)
 
-        assert select.select([pidfd], [], [], LIMIT_S)[0], f"the lab outlived its parent by {LIMIT_S:g} s"
-        os.close(pidfd)
+        for pidfd in pidfds:
+            assert select.select([pidfd], [], [], LIMIT_S)[0], f"a child outlived its parent by {LIMIT_S:g} s"
+            os.close(pidfd)
         assert _holders(namespace) == []
     assert sorted(os.listdir("/sys/class/net")) == links  # noqa: PTH208
     again = subprocess.run(
