@@ -204,3 +204,10 @@ def test_failed_report_of_mcfirst_about_one_sender_is_a_verdict():
     assert (
         verdict_of(one_switch(), traffic, "reports: first, senders: n3, distance: 1").status is Status.FAILED
     )
+
+
+def test_random_loss_towards_a_non_member_is_an_assumption_of_its_load():
+    network = one_switch(third="impair: {loss: 1%}")
+    stream = STREAM.replace("[n2, n3]", "n2")
+    verdict = verdict_of(network, stream, "load: non-members, stream: s, until: 1s, at_least: 90%")
+    assert random_causes(verdict) == ["loss"]

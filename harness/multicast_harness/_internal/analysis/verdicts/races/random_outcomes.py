@@ -28,6 +28,7 @@ from multicast_harness._internal.plan.types.model import (
     Expectation,
     ExpectDelivery,
     ExpectHeal,
+    ExpectLoad,
     ExpectQueries,
     ExpectReport,
     ExpectStop,
@@ -134,7 +135,10 @@ class RandomOutcomes:
         pairs = [pair for pair in self._pairs(expectation, tool) if not _has_margin(expectation, pair)]
         if len(pairs) > _MAX_TRACED_PAIRS:
             return True
-        return any(self._is_random(pair, at_s, evaluated) for pair, at_s in product(pairs, times_s))
+        is_load = isinstance(expectation, ExpectLoad)
+        return any(
+            self._is_random(pair, at_s, evaluated, is_load=is_load) for pair, at_s in product(pairs, times_s)
+        )
 
     def _pairs(self, expectation: Expectation, tool: PlanTool | None) -> Iterator[Pair]:
         if (subject := getattr(expectation, "subject", None)) is not None:
@@ -150,7 +154,7 @@ class RandomOutcomes:
                         stream=stream, sender=sender, receiver=receiver, parts=(part,), judged=flow.count
                     )
 
-    def _is_random(self, pair: Pair, at_s: float, evaluated: Evaluated) -> bool:
+    def _is_random(self, pair: Pair, at_s: float, evaluated: Evaluated, *, is_load: bool) -> bool:
         """Return whether the delivery of the evaluated datagram before or after ``at_s`` is random."""
         from multicast_harness._internal.analysis.explanation import explain  # noqa: PLC0415  most links lose nothing
 
@@ -158,7 +162,9 @@ class RandomOutcomes:
         for sent_s in map(pair.stream.sent_at, (number - 1, number)):
             if evaluated.from_s <= sent_s < evaluated.until_s:
                 trace = explain(self._history, pair.stream, pair.sender, pair.receiver, sent_s)
-                if trace.stopped_at is None and not trace.passes:
+                # A datagram adds to the load of an interface even if the host then discards it.
+                results = [hop.passes for hop in (trace.hops[:-1] if is_load else trace.hops)]
+                if None in results and False not in results:
                     return True
         return False
 
