@@ -23,6 +23,7 @@ from multicast_harness._internal.net.protocols.firewall.packet import (
     is_established,
 )
 from multicast_harness._internal.plan.types.model import ActionKind, Cast, PlanHost
+from multicast_harness._internal.plan.types.streams import with_reply_ports
 from multicast_harness._internal.text import abbreviate
 
 _MAX_QUOTED = 2
@@ -52,9 +53,7 @@ def drops_datagram(
 
 def drops_exchange(case: TracedDatagram, name: str, direction: Direction) -> str:
     """Return the rule that drops a datagram that may be the reply to an opposite one, or an empty string."""
-    stream = case.stream
-    opposite = replace(stream, port=stream.source_port or EPHEMERAL_PORT, source_port=stream.port)
-    reply = replace(case, stream=opposite, sender=case.receiver, receiver=case.sender)
+    reply = replace(case, stream=with_reply_ports(case.stream), sender=case.receiver, receiver=case.sender)
     ends = {Direction.OUT: reply.sender, Direction.IN: reply.receiver}
     is_reply = is_established(direction, lambda step: drops_datagram(reply, ends[step], step) == "")
     return drops_datagram(case, name, direction, State.ESTABLISHED if is_reply else None) or ""

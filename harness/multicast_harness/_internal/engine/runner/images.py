@@ -15,8 +15,8 @@ from multicast_harness._internal.plan.types.images import PlanImage
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.types.programs import PlanProgram
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.plan.workloads.images import ownership_assumptions
+from multicast_harness._internal.plan.workloads.real_programs import installed_clusters
 from multicast_harness._internal.site.cluster import Transport
 
 _MAX_LINKS = 40
@@ -105,12 +105,8 @@ def _check_transports(plan: Plan, prepared: Mapping[str, PreparedImage]) -> None
     from multicast_harness._internal.engine.common.probe_programs import installed_program  # noqa: PLC0415  slow to import
     from multicast_harness._internal.engine.netns.persistent.corosync_banner import corosync_banner  # noqa: PLC0415  needs Linux
 
-    for tool, image in product(plan.tools, plan.used_images):
-        if (
-            not isinstance(tool, PlanCorosync)
-            or tool.made is not Made.SYSTEM
-            or tool.transport is Transport.KNET
-        ):
+    for tool, image in product(installed_clusters(plan), plan.used_images):
+        if tool.transport is Transport.KNET:
             continue
         if not any(image.name in plan.images_of(host) for host in tool.hosts):
             continue

@@ -127,15 +127,11 @@ class VirtualBackend:
         from multicast_harness._internal.engine.netns.hosts.host_state import tool_users  # noqa: PLC0415
         from multicast_harness._internal.engine.virtual import memory  # noqa: PLC0415
         from multicast_harness._internal.engine.virtual.guest_kernel import GuestKernel, run  # noqa: PLC0415
-        from multicast_harness._internal.plan.types.implementations import Made  # noqa: PLC0415
-        from multicast_harness._internal.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415
+        from multicast_harness._internal.plan.workloads.real_programs import installed_clusters  # noqa: PLC0415
         from multicast_harness._internal.site.ovs_commands import VSCTL  # noqa: PLC0415
 
         kernel = self._found()
-        clusters = (
-            tool for tool in plan.tools if isinstance(tool, PlanCorosync) and tool.made is Made.SYSTEM
-        )
-        memory_mb = memory.required_mb(sum(len(cluster.hosts) for cluster in clusters))
+        memory_mb = memory.required_mb(sum(len(cluster.hosts) for cluster in installed_clusters(plan)))
         # Programs get a dedicated kernel, because they could stall a shared kernel.
         # So do hosts with Open vSwitch, because a shared kernel lacks its datapath.
         has_ovs = VSCTL in tool_users(plan)

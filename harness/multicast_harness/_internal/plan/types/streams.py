@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import math
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import Enum
 
+from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT
 from multicast_harness._internal.net.protocols.firewall.packet import UDP
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.optional import optional
@@ -85,3 +86,8 @@ class PlanStream:
     def sent_at(self, sequence: int) -> float:
         """Return the time at which datagram ``sequence`` (zero-based) is due."""
         return self.start_s + sequence * self.period_s
+
+
+def with_reply_ports(stream: PlanStream) -> PlanStream:
+    """Return a stream with its source and destination ports swapped."""
+    return replace(stream, port=stream.source_port or EPHEMERAL_PORT, source_port=stream.port)

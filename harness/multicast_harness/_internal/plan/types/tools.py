@@ -6,14 +6,14 @@ Each tool has a subclass with its specific settings. ``PLAN_CLASSES`` lists the 
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar, Self
 
-from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT
 from multicast_harness._internal.net.protocols.probes.cast import Cast
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.streams import Cast as StreamCast
+from multicast_harness._internal.plan.types.streams import with_reply_ports
 
 if TYPE_CHECKING:  # avoids a circular import
     from multicast_harness._internal.plan.types.fencing import FencingPolicy
@@ -158,8 +158,7 @@ class PlanTool(ABC):
         """
         if stream.cast is not StreamCast.UNICAST or self.asks_group:
             return ()
-        reply = replace(stream, port=stream.source_port or EPHEMERAL_PORT, source_port=stream.port)
-        return ((reply, receiver, sender),)
+        return ((with_reply_ports(stream), receiver, sender),)
 
     @abstractmethod
     def answers(self) -> tuple[PlanStream, ...]:

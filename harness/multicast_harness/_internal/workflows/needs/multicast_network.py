@@ -10,11 +10,6 @@ from typing import Any
 from multicast_harness._internal.ingest.draft.hosts import uplinks
 from multicast_harness._internal.ingest.draft.hosts.path import HostPath
 from multicast_harness._internal.ingest.draft.hosts.vlan_bridges import HostBridge, host_bridge
-from multicast_harness._internal.ingest.draft.measured_profiles import (
-    with_flooding,
-    with_measured_entries,
-    with_selected_default,
-)
 from multicast_harness._internal.ingest.draft.model import DraftNode
 from multicast_harness._internal.ingest.draft.site_network.builder import build_network
 from multicast_harness._internal.ingest.draft.site_network.hosts import Bundling, Host, OwnAddress, Uplink
@@ -93,9 +88,7 @@ class _NetworkWriter:
 
     def finish(self, subnet: IPv4Network | IPv6Network) -> dict[str, Any]:
         network = self._network
-        switches, _ = with_measured_entries(network.switches, self._state.setting.measured)
-        switches = with_selected_default(switches, self._state.setting.selected_default)
-        switches = with_flooding(switches, self._state.switches, self._state.setting.flooded_vlans)
+        switches, _ = self._state.apply_switch_behaviour(network.switches)
         section: dict[str, Any] = {"switches": switches, "links": network.links, "nodes": self._nodes}
         if subnet.version == 4:
             section["subnet"] = str(subnet)

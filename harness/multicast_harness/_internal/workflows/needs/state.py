@@ -6,9 +6,16 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, lru_cache
 from ipaddress import ip_address
-from typing import Generic, TypeVar
+from typing import Any, Generic, TypeVar
 
-from multicast_harness._internal.ingest.draft.measured_profiles import MeasuredSwitch, SelectedDefault
+from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.ingest.draft.measured_profiles import (
+    MeasuredSwitch,
+    SelectedDefault,
+    with_flooding,
+    with_measured_entries,
+    with_selected_default,
+)
 from multicast_harness._internal.ingest.draft.nodes import node_name
 from multicast_harness._internal.ingest.draft.site_network.builder import SiteLayout
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host, Uplink
@@ -242,6 +249,14 @@ class SiteState:
             mlag_peers=mlag_peers,
             vlans=self.setting.vlans,
         )
+
+    def apply_switch_behaviour(
+        self, switches: Mapping[str, Mapping[str, Any]]
+    ) -> tuple[dict[str, Any], list[Assumption]]:
+        """Return a scenario's ``switches`` with the measured and assumed behaviour, and the assumptions."""
+        entries, assumptions = with_measured_entries(switches, self.setting.measured)
+        entries = with_selected_default(entries, self.setting.selected_default)
+        return with_flooding(entries, self.switches, self.setting.flooded_vlans), assumptions
 
     def firewall(self, name: str) -> NodeFirewall | None:
         """Return the firewall of a host, or None if the input has no rules for it."""

@@ -11,6 +11,7 @@ from multicast_harness._internal.ingest.draft.site_network.hosts import Bundling
 from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.ingest.node_firewalls import NodeFirewall
 from multicast_harness._internal.net.protocols.firewall.packet import (
+    LOOPBACK,
     TCP,
     UDP,
     Direction,
@@ -122,7 +123,7 @@ class Tracer:
         packet = first_packet(connection, connection.destination)
         try:
             for direction in (Direction.OUT, Direction.IN):
-                self._check_firewall(connection.sender, direction, "lo", [packet])
+                self._check_firewall(connection.sender, direction, LOOPBACK, [packet])
         except _Undeliverable as failure:
             return failure.outcome
         return ConnectionOutcome()
@@ -287,9 +288,10 @@ class Tracer:
         """
         interfaces = [entry.interface for entry in receiver.addresses if entry.value.ip == address]
         # The router has the same gateway address on its link to each host that has a subnet by itself.
-        for route in receiver.routes if receiver.is_router else ():
-            if route.interface in interfaces and sender.find(route.destination.network_address):
-                return route.interface
+        if receiver.is_router:
+            for route in receiver.routes:
+                if route.interface in interfaces and sender.find(route.destination.network_address):
+                    return route.interface
         far_cards = self._far_cards(sender, out_interface)
         for interface in interfaces:
             if any(card in far_cards for card in _cards_below(receiver, interface)):

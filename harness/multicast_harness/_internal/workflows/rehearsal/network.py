@@ -13,11 +13,6 @@ from itertools import islice
 from typing import Any
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.draft.measured_profiles import (
-    with_flooding,
-    with_measured_entries,
-    with_selected_default,
-)
 from multicast_harness._internal.ingest.draft.site_network.builder import (
     SiteNetwork,
     build_network,
@@ -143,9 +138,7 @@ class RehearsalNetwork:
         cards_on_switches = [card for card in self.cards if card not in self._peers]
         cables = {card: layout.cables[card] for card in cards_on_switches}
         network = build_network(replace(layout, cables=cables, vlans=self.vlans))
-        switches, assumptions = with_measured_entries(network.switches, state.setting.measured)
-        switches = with_selected_default(switches, state.setting.selected_default)
-        switches = with_flooding(switches, state.switches, state.setting.flooded_vlans)
+        switches, assumptions = state.apply_switch_behaviour(network.switches)
         return replace(network, switches=switches, assumptions=[*network.assumptions, *assumptions])
 
 

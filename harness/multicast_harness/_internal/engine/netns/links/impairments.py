@@ -23,10 +23,9 @@ from multicast_harness._internal.errors import HostRefusedError
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.bonds import PlanBond
 from multicast_harness._internal.plan.types.devices import BLOCKING_PORT, MemberState
-from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.live_ports import by_interface
 from multicast_harness._internal.plan.types.model import End, ImpairedEnd, Plan, PlanHost, Port
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.plan.workloads.real_programs import installed_clusters
 from multicast_harness._internal.scenario.profiles import DataPlane
 from multicast_harness._internal.site.cluster import Transport
 
@@ -243,8 +242,5 @@ class ImpairedLinks:
 
 def _runs_installed_knet(plan: Plan) -> bool:
     return any(
-        tool.on(host).transport is Transport.KNET
-        for tool in plan.tools
-        if isinstance(tool, PlanCorosync) and tool.made is Made.SYSTEM
-        for host in tool.hosts
+        tool.on(host).transport is Transport.KNET for tool in installed_clusters(plan) for host in tool.hosts
     )

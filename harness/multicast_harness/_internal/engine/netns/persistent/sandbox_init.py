@@ -7,7 +7,6 @@ that the request needs. The process reports the exits of its children on a secon
 from __future__ import annotations
 
 import errno
-import fcntl
 import gc
 import os
 import pickle
@@ -26,6 +25,7 @@ from multicast_harness._internal.engine.common.programs import ProgramSettings, 
 from multicast_harness._internal.engine.control.host_protection import keeping_files_hidden
 from multicast_harness._internal.engine.control.image_process import ImageProcess
 from multicast_harness._internal.engine.control.local_exec import NAMESPACE_KINDS, PAUSE_MARKER
+from multicast_harness._internal.engine.netns.linux.interfaces import bring_up_loopback
 from multicast_harness._internal.engine.netns.persistent import image_root
 from multicast_harness._internal.engine.netns.persistent.mounts import OWN_FILES, PrivateMounts
 from multicast_harness._internal.engine.netns.persistent.spawning import IGNORED_SIGNALS, spawn
@@ -42,7 +42,6 @@ CREATED_KINDS = ("mnt", "uts", "ipc")
 """The namespaces in the response to ``CreateSandbox``."""
 _MAX_HOSTNAME_LENGTH = 64
 _MAX_DESCRIPTORS = 4
-_SIOCSIFFLAGS, _IFF_UP = 0x8914, 1
 _IMAGE_UMASK = 0o022
 _UNPRIVILEGED_PORTS = Path("/proc/sys/net/ipv4/ip_unprivileged_port_start")
 
@@ -279,8 +278,7 @@ class _Init:
         standard = () if self._settings is None else ("/var/lib/corosync", "/run/lock")
         for folder in (*standard, *request.private):
             self._disks[device].add_directory(Path(folder))
-        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sock:
-            fcntl.ioctl(sock, _SIOCSIFFLAGS, struct.pack("16sH14x", b"lo", _IFF_UP))
+        bring_up_loopback()
         mounts.keep_current_mounts()
         # These mounts are not kept, so the next boot replaces them.
         with keeping_files_hidden():

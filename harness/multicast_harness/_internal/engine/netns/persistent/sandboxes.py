@@ -31,10 +31,9 @@ from multicast_harness._internal.engine.netns.persistent import sandbox_init as 
 from multicast_harness._internal.errors import HostError, LabError
 from multicast_harness._internal.net.sockets import system_calls as kernel
 from multicast_harness._internal.plan.types.devices import HostFiles
-from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.plan.workloads.corosync_fields import CONFIG_FILE
+from multicast_harness._internal.plan.workloads.real_programs import installed_clusters
 
 _RESPONSE_TIMEOUT_S = 10.0
 _MESSAGE_SIZE = 1 << 16
@@ -79,9 +78,8 @@ class Sandboxes:
     ) -> Sandboxes:
         """Return sandboxes that contain a plan's host names, and the initial image and files of each host."""
         sandboxes = cls(hosts_file(plan), settings, images)
-        for tool in plan.tools:
-            if isinstance(tool, PlanCorosync) and tool.made is Made.SYSTEM:
-                sandboxes._cluster_nodes.update(plan.host(name).owner for name in tool.hosts)
+        for cluster in installed_clusters(plan):
+            sandboxes._cluster_nodes.update(plan.host(name).owner for name in cluster.hosts)
         for host in plan.hosts:
             sandboxes.write_files(host.owner, host.files)
             if plan.used_images and (image := plan.host_at(host.name, 0.0).image):

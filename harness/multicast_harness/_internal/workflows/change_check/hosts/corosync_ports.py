@@ -12,7 +12,7 @@ from multicast_harness._internal.net.protocols.firewall.conditions import (
     RangeCondition,
     exactly,
 )
-from multicast_harness._internal.net.protocols.firewall.packet import UDP
+from multicast_harness._internal.net.protocols.firewall.packet import LOOPBACK, UDP
 from multicast_harness._internal.net.protocols.firewall.rules import FirewallRule
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.cluster import ClusterConfig, Transport
@@ -40,7 +40,9 @@ def non_member_traffic(clusters: Sequence[ClusterConfig], hosts: Sequence[Device
             from_others = exactly(Field.SOURCE, *members, negated=True)
             options.append((exactly(Field.DESTINATION_PORT, port), from_others))
             if interfaces := _ring_interfaces(addresses, hosts):
-                elsewhere = NameCondition(field=Field.IN_INTERFACE, names=("lo", *interfaces), negated=True)
+                elsewhere = NameCondition(
+                    field=Field.IN_INTERFACE, names=(LOOPBACK, *interfaces), negated=True
+                )
                 options.append((exactly(Field.DESTINATION_PORT, port), elsewhere))
         conditions = exactly(Field.PROTOCOL, UDP), AnyOf(options=tuple(options))
         exemptions[version] = FirewallRule(text=_MEMBERS_ONLY, conditions=conditions)
