@@ -61,3 +61,27 @@ traffic: {six: {group: "ff15::6", senders: guest2, receivers: guest1}}
 expect: [{deliver: six, from: 2s, until: 10s, result: all}]
 """
     run_both(tmp_path, text)
+
+
+@pytest.mark.lab
+def test_first_reports_of_guests_cross_a_linux_bridge_in_the_underlay(tmp_path):
+    text = """\
+scenario: A guest that reports only when it joins, and hypervisors that are members too
+source: a test
+speed: 5
+network:
+  switches: {sw1: {profile: linux-bridge, snooping: on, querier: {query_interval: 10s, max_response: 1s}}}
+  bridges: {br: {count: 2}}
+  nodes:
+    h: {count: 2, on: sw1}
+    n1: {on: br1, querier: {query_interval: 8s, max_response: 1s, version: 1}}
+    n2: {on: br2, host: {answers_queries: off}}
+  vxlans: {lan: {group: "ff05::5", endpoints: {h: br}}}
+traffic:
+  guests: {group: 239.192.1.1, senders: n1, receivers: n2, rate: 1/s}
+  hosts: {group: 239.192.1.2, senders: h, receivers: h, rate: 1/s}
+expect:
+  - {deliver: guests, from: 13s, until: 16s, result: all}
+  - {deliver: hosts, from: 13s, until: 16s, result: all}
+"""
+    run_both(tmp_path, text)

@@ -332,13 +332,14 @@ class Devices:
             if dialect in host.querier and host.querier[dialect].on
         )
 
-    def keep_reports_from_nodes(self, kept: bool) -> None:
-        """Stop or resume forwarding membership reports to nodes on all switches.
+    def keep_reports_from_nodes(self, kept: bool, *, except_on: frozenset[str] = frozenset()) -> None:
+        """Stop or resume forwarding membership reports to nodes, on all switches but ``except_on``.
 
         When forwarding resumes, each switch follows its configured behaviour.
         """
-        for switch in self._switches.values():
-            switch.keep_reports_from_nodes(kept)
+        for name, switch in self._switches.items():
+            if name not in except_on:
+                switch.keep_reports_from_nodes(kept)
 
     def join_own_groups(self) -> None:
         """Make hosts send new reports for the groups that their network stacks join automatically.

@@ -6,6 +6,9 @@ attached members, except for members that the plan predicts the switch will neve
 While the nodes join, kernel bridges do not forward reports to nodes. Bridges flood version 3 reports to every
 port, so many simultaneous joins would overflow the host's queues. A flooded version 2 report suppresses the
 reports of other members (RFC 2236 section 3), and the bridge would then never learn those members.
+
+A kernel bridge withholds the reports by not flooding any multicast, which includes the VXLAN packets that
+carry the reports of guests. The hosts on an underlay network therefore join last.
 """
 
 from __future__ import annotations
@@ -104,22 +107,35 @@ class InitialJoins:
         Return the real time, in seconds, spent waiting for reports that hosts normally send immediately.
         Raises LabError.
         """
-        self._devices.keep_reports_from_nodes(True)
+        carriers = self._plan.carriers
+        tunnels = {vxlan.stream for vxlan in self._plan.vxlans}
+        outside = [(host, stream) for host, stream in self._joins if host.switch not in carriers]
+        underlay = [(host, stream) for host, stream in self._joins if host.switch in carriers]
+        self._devices.keep_reports_from_nodes(True, except_on=carriers)
         self._loop.worst_late_s = 0.0
         self._devices.join_own_groups()
-        for host, stream in self._joins:
+        learning_s = self._join(outside)
+        if any(stream.number not in tunnels for _, stream in underlay):
+            self._devices.keep_reports_from_nodes(True)
+        if underlay:
+            learning_s += self._join(underlay)
+        self._devices.keep_reports_from_nodes(False)
+        return learning_s
+
+    def _join(self, joins: list[Join]) -> float:
+        """Perform joins and wait for the switches. Return the time spent on the immediate reports."""
+        for host, stream in joins:
             self._traffic.join(host.name, stream)
         if self._plan.real_ports:
             self._loop.run_until(self._loop.now() + self.patience_s)
-        joined = [join for join in self._joins if not self._traffic.is_refused(join[0].name, join[1])]
+        joined = [join for join in joins if not self._traffic.is_refused(join[0].name, join[1])]
         certain = [join for join in joined if self._is_certain(*join)]
         began_s = self._loop.now()
         self._wait_for(certain, self._is_known, "the switches to learn")
         learning_s = self._loop.now() - began_s
-        if len(self._joins) > _MAX_FLOODED_JOINS and not self._old_versions_asked():
+        if len(joins) > _MAX_FLOODED_JOINS and not self._old_versions_asked():
             self._wait_for(certain, self._is_reported, "the hosts to repeat their reports for")
         self._wait_for_uncertain_joins([join for join in joined if not self._is_certain(*join)])
-        self._devices.keep_reports_from_nodes(False)
         return learning_s
 
     # --- waiting ------------------------------------------------------------------------------------------
