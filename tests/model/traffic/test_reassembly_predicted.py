@@ -50,3 +50,35 @@ def test_rounded_timeout_of_an_accelerated_lab_is_an_assumption(tmp_path):
             plan, records_of(plan)
         )  # These records do not identify the model as their backend.
         assert [item.code for item in verdict.assumptions] == expected
+
+
+TOOL_SCENARIO = """\
+scenario: A tool's datagrams cross a link that loses packets for some time
+source: a test
+duration: 40s
+network:
+  switches: {{sw1: {{profile: class-d}}}}
+  nodes: {{n: {{count: 3, on: sw1}}}}
+traffic: {{tool: {tool}}}
+timeline: [{{at: 10s, impair: {{between: [n1, sw1], loss: 100%}}}}, {{at: 20s, repair: n1}}]
+expect: [{expectation}]
+"""
+RING = "{cluster: tool, at: 39s, ring: whole}"
+FOUND = "{found: tool, within: 39s}"
+
+
+@pytest.mark.parametrize(
+    ("tool", "expectation", "is_at_risk"),
+    [
+        ("{corosync: n, transport: udpu, netmtu: 9000}", RING, True),
+        ("{corosync: n, transport: udpu}", RING, False),
+        ("{corosync: n, transport: knet, netmtu: 9000}", RING, False),
+        ("{discovery: n, group: 239.1.1.1, port: 4600, interval: 1s, size: 60000}", FOUND, True),
+        ("{discovery: n, group: 239.1.1.1, port: 4600, interval: 1s, size: 3000}", FOUND, False),
+    ],
+)
+def test_tool_has_an_assumption_if_its_fragments_can_fill_the_memory(tmp_path, tool, expectation, is_at_risk):
+    plan = plan_of(tmp_path, TOOL_SCENARIO.format(tool=tool, expectation=expectation))
+    (verdict,) = judge(plan, predict(plan).records)
+    codes = [item.code for item in verdict.assumptions]
+    assert (AssumptionCode.REASSEMBLY_MEMORY in codes) == is_at_risk

@@ -19,7 +19,10 @@ from multicast_harness._internal.analysis.verdicts.host_load import end_time_s
 from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
 from multicast_harness._internal.analysis.verdicts.paths import networks_until
 from multicast_harness._internal.analysis.verdicts.races.random_outcomes import RandomOutcomes
-from multicast_harness._internal.analysis.verdicts.reassembly import reassembly_assumptions
+from multicast_harness._internal.analysis.verdicts.reassembly import (
+    reassembly_assumptions,
+    tool_reassembly_assumptions,
+)
 from multicast_harness._internal.analysis.verdicts.vendor_defaults import Domain, Evaluated
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.net.protocols.dialect import Dialect
@@ -116,7 +119,15 @@ class Selector:
         selected = [item.assumption for item in candidates if holds(item)]
         if tool is not None and (self._is_predicted or tool.made is not Made.SYSTEM):
             selected += merge_assumptions(self._history, tool, end_time_s(expectation))
-        if self._fragmented and (subject := getattr(expectation, "subject", None)) is not None:
+        if tool is not None:
+            selected += tool_reassembly_assumptions(
+                self._history,
+                tool,
+                end_time_s(expectation),
+                self._fragmented,
+                is_predicted=self._is_predicted,
+            )
+        elif self._fragmented and (subject := getattr(expectation, "subject", None)) is not None:
             selected += reassembly_assumptions(
                 self._history, subject, self._fragmented, is_predicted=self._is_predicted
             )

@@ -2,11 +2,13 @@
 
 The model counts the fragments that random loss and storm control leave behind, but not those that pass a
 filter or an MTU. An accelerated lab rounds the timeout to whole seconds. Both limits matter only if the
-datagrams that a host lost within one timeout could fill its memory.
+datagrams that a host lost within one timeout could fill its memory. A lab does not scale the timeout for a
+host that receives fragments only from a probe tool or a cluster.
 """
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator, Sequence
 
 from multicast_harness._internal.analysis.observations.history import History
@@ -16,10 +18,12 @@ from multicast_harness._internal.net.protocols.fragments import (
     REASSEMBLY_LIMIT_BYTES,
     REASSEMBLY_TIMEOUT_S,
     fragment_memory,
+    packet_sizes,
     scaled_timeout_s,
 )
 from multicast_harness._internal.plan.fragmented_flows import FragmentedFlow
 from multicast_harness._internal.plan.types.model import Audience, Plan, Subject
+from multicast_harness._internal.plan.types.tools import PlanTool
 
 _CRITICAL_BYTES = REASSEMBLY_LIMIT_BYTES * 3 // 4
 """The margin allows for other random losses, and for drivers with somewhat larger buffers."""
@@ -48,6 +52,43 @@ def reassembly_assumptions(
         if was_full_in_lab or _delivers_at_risk(history, subject, own, receiver, max(timeout_s, default_s)):
             yield _assumption(plan, receiver, timeout_s, default_s)
             return
+
+
+def tool_reassembly_assumptions(
+    history: History, tool: PlanTool, until_s: float, flows: Sequence[FragmentedFlow], *, is_predicted: bool
+) -> Iterator[Assumption]:
+    """Yield an assumption if a tool's fragmented datagrams could meet a full memory before ``until_s``."""
+    plan = history.plan
+    if not is_predicted and plan.speed == 1:
+        return
+    sizes = _largest_datagram(plan, tool)
+    if len(sizes) == 1 or not _can_lose_some_fragments(plan):
+        return
+    default_s = REASSEMBLY_TIMEOUT_S[tool.version]
+    timeout_s = default_s if is_predicted else default_s * plan.speed
+    if tool.program == "corosync":
+        # A ring that loses fragments retransmits them in every rotation, until a step ends the loss.
+        own_bytes = math.inf if any(action.at_s < until_s for action in plan.actions) else 0.0
+    else:
+        datagrams = len(tool.parties) * len(tool.casts) * min(timeout_s, until_s) / tool.period_s
+        own_bytes = datagrams * _incomplete_bytes(sizes)
+    for receiver in tool.parties:
+        incoming = [flow for flow in flows if receiver in flow.receivers]
+        stream_bytes = _lost_bytes(history, incoming, receiver, 0.0, min(until_s, plan.duration_s))
+        if own_bytes + stream_bytes > _CRITICAL_BYTES:
+            yield _assumption(plan, receiver, timeout_s, default_s)
+            return
+
+
+def _largest_datagram(plan: Plan, tool: PlanTool) -> tuple[int, ...]:
+    """Return the packet sizes of a tool's largest datagram, on the host with the smallest MTU."""
+    mtu = min(plan.host(name).mtu for name in tool.parties)
+    return packet_sizes(tool.largest_payload, mtu, tool.version)
+
+
+def _incomplete_bytes(sizes: tuple[int, ...]) -> int:
+    """Return the most memory that an incomplete datagram occupies. It lacks at least its last fragment."""
+    return QUEUE_BYTES + sum(map(fragment_memory, sizes[:-1]))
 
 
 def _can_lose_some_fragments(plan: Plan) -> bool:
@@ -97,8 +138,7 @@ def _lost_bytes(
     total = 0
     for flow in flows:
         lost = _arrivals(history, flow, receiver, from_s, until_s).count(0)
-        if lost:  # Each of these datagrams lacks at least its smallest fragment.
-            total += lost * (QUEUE_BYTES + sum(map(fragment_memory, flow.sizes[:-1])))
+        total += lost * _incomplete_bytes(flow.sizes)
     return total
 
 

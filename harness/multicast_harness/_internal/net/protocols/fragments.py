@@ -37,6 +37,11 @@ def packet_sizes(payload: int, mtu: int, version: int) -> tuple[int, ...]:
     return (*sizes, header + left)
 
 
+def udp_payload(packet_size: int, version: int) -> int:
+    """Return the size of the UDP payload that fills an IP packet."""
+    return packet_size - _UDP_HEADER - (_IPV4_HEADER if version == 4 else _IPV6_HEADER)
+
+
 def fragment_memory(size: int) -> int:
     """Return the memory that a fragment from a veth interface occupies (its ``truesize``)."""
     needed = size + _BUFFER_OVERHEAD

@@ -168,6 +168,11 @@ class PlanTool(ABC):
         matching request, assuming that the tool starts without delay.
         """
 
+    @property
+    def largest_payload(self) -> int:
+        """The size, in bytes, of the largest UDP payload that the tool lets IP fragment."""
+        return max((stream.size for stream in self.answers()), default=0)
+
     # --- descriptions -------------------------------------------------------------------------------------
 
     @abstractmethod

@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 from ipaddress import IPv4Address
 from typing import TYPE_CHECKING, ClassVar, Self
 
+from multicast_harness._internal.net.protocols.fragments import udp_payload
 from multicast_harness._internal.net.protocols.probes.cast import Cast
 from multicast_harness._internal.net.protocols.totem.config import TOKEN_COEFFICIENT_S, TOKEN_S, TotemConfig
 from multicast_harness._internal.net.protocols.totem.group import PORT, message_port
@@ -301,6 +302,11 @@ class PlanCorosync(CorosyncFields):
         return build_reply_streams(
             tool, senders=self.hosts, port=self.port, source_port=self.source_port, size=size, hops=self.hops
         )
+
+    @property
+    def largest_payload(self) -> int:
+        """The payload of a full packet. Kronosnet divides messages itself, so IP fragments none of them."""
+        return 0 if self.transport is Transport.KNET else udp_payload(self.net_mtu, self.version)
 
     def related_packets(
         self, stream: PlanStream, sender: str, receiver: str
