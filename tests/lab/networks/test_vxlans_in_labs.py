@@ -70,7 +70,7 @@ scenario: A guest that reports only when it joins, and hypervisors that are memb
 source: a test
 speed: 5
 network:
-  switches: {sw1: {profile: linux-bridge, snooping: on, querier: {query_interval: 10s, max_response: 1s}}}
+  switches: {sw1: {profile: linux-bridge}}
   bridges: {br: {count: 2}}
   nodes:
     h: {count: 2, on: sw1}
@@ -78,9 +78,10 @@ network:
     n2: {on: br2, host: {answers_queries: off}}
   vxlans: {lan: {group: "ff05::5", endpoints: {h: br}}}
 traffic:
-  guests: {group: 239.192.1.1, senders: n1, receivers: n2, rate: 1/s}
+  guests: {group: 239.192.1.1, senders: n1, receivers: [n1, n2], rate: 1/s}
   hosts: {group: 239.192.1.2, senders: h, receivers: h, rate: 1/s}
 expect:
+  - {switch: br1, at: 100ms, groups: {239.192.1.1: [p1, p2]}}
   - {deliver: guests, from: 13s, until: 16s, result: all}
   - {deliver: hosts, from: 13s, until: 16s, result: all}
 """
