@@ -189,3 +189,13 @@ def test_the_timeline_shows_link_changes(tmp_path):
     texts = [event.text for event in build_timeline(plan, records_of(plan), ()).events]
     assert "marked kronosnet link 0 to n1 n2 as down" in texts
     assert "set the kronosnet data MTU to 1397 bytes" in texts
+
+
+def test_link_stays_down_if_a_firewall_passes_only_large_packets(tmp_path):
+    rule = firewall("-A OUTPUT -p udp --dport 5406 -m length --length 0:999 -j DROP")
+    text = scenario(ring=BOTH, n3=rule, expect="{cluster: ring, at: 10s, links: up}")
+    plan = plan_of(tmp_path, text)
+    records = records_of(plan)
+    links = [record for record in records if isinstance(record, ClusterLink) and record.host == "n3"]
+    assert {record.link for record in links} == {0}
+    assert judge(plan, records)[0].status is Status.FAILED

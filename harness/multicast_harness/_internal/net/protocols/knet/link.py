@@ -31,6 +31,7 @@ class Link:
             "config",
             "endpoint",
             "has_valid_mtu",
+            "is_answered",
             "is_clear",
             "is_unanswered",
             "is_up",
@@ -51,7 +52,9 @@ class Link:
         self.ping_tick = 1
         """The tick at which the next ping is due."""
         self.is_clear = False
-        """Whether every ping and probe is known to be answered at once, so that it need not be sent."""
+        """Whether the largest probe is known to be answered at once, so that it need not be sent."""
+        self.is_answered = False
+        """Whether regular pings are known to be answered at once. A filter may pass only larger packets."""
         self.is_unanswered = False
         """Whether the last ping is unanswered on a deterministic network, which will drop later pings too."""
         self._period = max(1, first_tick_from(config.ping_interval_s))

@@ -218,10 +218,11 @@ class KnetTransport:
                 self._active[link] = None
             if link.receive_pong(now - pong.sent_s, now):
                 self._report(link, now, effects)
+            link.is_answered |= is_typical
         elif is_typical:
             link.is_clear = True
             self._discovery.settle(link)
-        if is_typical and link.stays_up:
+        if link.is_answered and link.stays_up:
             self._active.pop(link, None)
         elif link in self._active:
             self._heartbeat_s = min(self._heartbeat_s, link.next_tick(last_tick_until(now)) * TICK_S)
@@ -252,12 +253,12 @@ class KnetTransport:
                 self._report(link, now, effects)
             if link.ping_tick <= tick:
                 link.record_ping(tick)
-                if not link.is_clear:
+                if not link.is_answered:
                     link.is_unanswered = self._is_repeatable
                     self._ping(link, now, effects, is_timed=True)
                 elif link.receive_pong(0.0, now):
                     self._report(link, now, effects)
-            if link.is_clear and link.stays_up:
+            if link.is_answered and link.stays_up:
                 del self._active[link]
             else:
                 following = min(following, link.next_tick(tick))
@@ -281,15 +282,15 @@ class KnetTransport:
     def _resume(self, now: float, effects: list[Effect], *, is_repeatable: bool) -> None:
         """Wake all links after a network change.
 
-        Each link is tested with an untimed ping and pong of the maximum size. If both arrive, all pings and
-        probes will also arrive until the next change.
+        Each link is tested with an untimed ping and pong of the maximum size. If both arrive, the probes of
+        path MTU discovery will also arrive until the next change. The next regular ping tests its own size.
         """
         self._is_repeatable, self._changed_s = is_repeatable, now
         self._discovery.network_changed(now)
         tick = last_tick_until(now)
         self._catch_up(now)
         for link in self._links:
-            link.is_clear = link.is_unanswered = False
+            link.is_clear = link.is_answered = link.is_unanswered = False
             self._heartbeat_s = min(self._heartbeat_s, link.next_tick(tick) * TICK_S)
             if is_repeatable:
                 self._ping(link, now, effects, is_timed=False)
