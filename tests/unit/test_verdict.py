@@ -78,10 +78,9 @@ def test_assumption_that_is_known_to_be_decisive_withholds_the_pass_of_a_change(
 
 
 def test_reference_repeats_the_table():
-    text = (ROOT / "docs/reference/assumptions.md").read_text(encoding="utf-8")
-    section = text.partition("## Harmless assumptions")[2].partition("\n## ")[0]
+    text = (ROOT / "docs/internals/exemptions.md").read_text(encoding="utf-8")
     documented = {}
-    for name, claims, codes in re.findall(r"(?m)^\| \*\*(.+?)\.\*\*.*? \| (.+?) \| (`.+) \|$", section):
+    for name, claims, codes in re.findall(r"(?m)^\| \*\*(.+?)\.\*\*.*? \| (.+?) \| (`.+) \|$", text):
         documented[name.lower()] = set(claims.split(", ")), set(re.findall(r"`(.+?)`", codes))
     assert documented == {row.name.lower(): (set(row.claims), set(row.codes)) for row in EXEMPTIONS}
 

@@ -19,9 +19,12 @@ EXIT_CODES = {
     "docs/guides/audit.md": [1],
     "docs/guides/check-change.md": [0, 0, 0, 1],
     "docs/guides/explain.md": [1],
-    "docs/guides/exploring.md": [0, 0],
+    "docs/guides/exploring.md": [0],
     "docs/guides/fault-search.md": [1],
+    "docs/guides/past-incidents.md": [1],
     "docs/guides/tickets.md": [1],
+    "docs/guides/timelines.md": [0],
+    TUTORIAL: [0, 0],
 }
 
 
@@ -34,14 +37,14 @@ def test_transcripts_match_output(page, tmp_path):
 
 
 @pytest.mark.slow
-def test_diagnosing_guide_matches_output(tmp_path):
+def test_guide_to_pasted_output_matches_output(tmp_path):
     shutil.copy(SUPPORT_REQUEST, tmp_path / "complaint.txt")
-    assert follow("docs/guides/diagnosing.md", tmp_path, with_labs=False) == [1, 1, 7]
+    assert follow("docs/guides/pasted-output.md", tmp_path, with_labs=False) == [1, 7]
 
 
 @pytest.mark.slow
-def test_tutorial_produces_a_report_and_a_scenario(tmp_path):
-    assert follow(TUTORIAL, tmp_path, with_labs=False) == [0, 0, 1]
+def test_diagnosing_guide_produces_a_report_and_a_scenario(tmp_path):
+    assert follow("docs/guides/diagnosing.md", tmp_path, with_labs=False) == [1]
     assert "EDGE-IN" in (tmp_path / "case.html").read_text(encoding="utf-8")
     assert [variant.name for variant in load(tmp_path / "case.scenario.yaml").variants] == ["fault", "fix"]
 
