@@ -72,6 +72,18 @@ def test_pytest_runs_scenarios(installed: Installed, first_scenario: str) -> Non
     assert "1 passed, 1 deselected" in ran.stdout
 
 
+def test_copied_example_passes_under_pytest(installed: Installed, tmp_path: Path) -> None:
+    assert "switch-restarts" in installed("mcast", "examples", "restart").stdout
+    copied = installed("mcast", "examples", "--copy", "switch-restarts")
+    assert copied.returncode == 0, copied.stderr
+    assert (tmp_path / "switch-restarts/topologies/one-switch.topology.yaml").is_file()
+
+    ran = installed("pytest", "switch-restarts", "--harness-backend", "model", "--harness-require")
+
+    assert ran.returncode == 0, ran.stdout + ran.stderr
+    assert re.search(r"= \d+ passed in ", ran.stdout)
+
+
 def test_wheel_includes_scenarios_topologies_and_schema(
     installed: Installed, environment: Path, tmp_path: Path
 ) -> None:

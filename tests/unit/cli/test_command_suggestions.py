@@ -15,6 +15,10 @@ from multicast_harness._internal.errors import ExitCode
         ("diagnosis", "'diagnose'"),
         ("diag", "'diagnose'"),
         ("chec", "'check' or 'check-change'"),
+        ("list", "'examples'"),
+        ("init", "'examples'"),
+        ("example", "'examples'"),
+        ("liste", "'listen'"),
         ("kernel biuld", "'build'"),
     ],
 )

@@ -146,7 +146,7 @@ def test_judge_of_non_run_folder_exits_4(mcast: Mcast, tmp_path: Path) -> None:
 
 
 def test_every_command_has_help_with_examples(mcast: Mcast) -> None:
-    for name in ("run", "check", "plan", "judge", "doctor"):
+    for name in ("examples", "run", "check", "plan", "judge", "doctor"):
         result = mcast(name, "--help")
         assert result.code is ExitCode.PASSED
         assert f"mcast {name}" in result.out.partition("Examples:")[2]
@@ -164,9 +164,18 @@ def test_former_command_name_is_a_hidden_alias(mcast: Mcast) -> None:
 def test_help_starts_with_the_main_commands(mcast: Mcast) -> None:
     opening = "\n".join(mcast("--help").out.splitlines()[:16])
 
-    commands = re.findall(r"^ +mcast (\S+)", opening, re.MULTILINE)
+    commands = re.findall(r"mcast ([a-z][a-z-]+)", opening)
 
-    assert commands == ["run", "predict", "collect", "diagnose", "import", "check-change", "rehearse"]
+    assert " ".join(commands) == "examples run predict collect diagnose import check-change rehearse"
+
+
+def test_help_fits_in_70_lines_of_80_columns(mcast: Mcast, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("COLUMNS", "80")
+
+    lines = mcast("--help").out.splitlines()
+
+    assert len(lines) <= 70
+    assert max(map(len, lines)) <= 80
 
 
 def test_advice_on_similar_commands_covers_existing_commands() -> None:
@@ -174,15 +183,15 @@ def test_advice_on_similar_commands_covers_existing_commands() -> None:
         assert set(names) <= set(_COMMANDS) & set(advice.split())
 
 
-@pytest.mark.parametrize("command", [(), ("run",), ("predict",)])
-def test_help_distinguishes_similar_commands(mcast: Mcast, command: tuple[str, ...]) -> None:
-    assert _SIMILAR_COMMANDS["predict", "run"] in " ".join(mcast(*command, "--help").out.split())
+@pytest.mark.parametrize("command", ["run", "predict"])
+def test_help_distinguishes_similar_commands(mcast: Mcast, command: str) -> None:
+    assert _SIMILAR_COMMANDS["predict", "run"] in " ".join(mcast(command, "--help").out.split())
 
 
 def test_help_lists_every_command_once_under_a_task_heading(mcast: Mcast) -> None:
     sections = re.findall(r"^(\w.*):\n((?:  .*\n)+)", mcast("--help").out, re.MULTILINE)
     groups = {heading: re.findall(r"^  (\w\S*)", body, re.MULTILINE) for heading, body in sections}
-    del groups["Options"], groups["Choosing between similar commands"]
+    del groups["Options"]
 
     assert list(groups) == [
         "Check and run scenarios",

@@ -17,6 +17,7 @@ import pytest
 from multicast_harness._internal.cli import _COMMANDS, cli
 from multicast_harness._internal.cli.configs.fix_inputs import _is_scenario
 from multicast_harness._internal.cli.review import merge
+from multicast_harness._internal.cli.scenarios import what_if
 from multicast_harness._internal.cli.setup.profiles import load_profile
 from multicast_harness._internal.cli.shared import common, progress
 from multicast_harness._internal.cli.shared.value_types import Duration, PlatformChoice
@@ -150,6 +151,32 @@ def test_shared_option_has_the_same_spellings_and_type_everywhere(flag: str) -> 
         if option is not None and (command.name, flag) not in OTHER_MEANINGS:
             assert set(shared.opts) <= set(option.opts), command.name
             assert (option.is_flag, option.type.name) == (shared.is_flag, shared.type.name), command.name
+
+
+@pytest.mark.parametrize(
+    ("name", "released", "preferred"),
+    [
+        ("fix", "--platform", "--syntax"),
+        ("emit", "--platform", "--syntax"),
+        ("check-change", "--vlan", "--only-vlan"),
+    ],
+)
+def test_flag_with_another_meaning_has_an_unambiguous_spelling(
+    name: str, released: str, preferred: str
+) -> None:
+    assert subcommands()[name].options[released].opts == [preferred, released]
+
+
+@pytest.mark.parametrize(
+    ("flag", "code"),
+    [("--no-limit", ExitCode.PASSED), ("--all", ExitCode.PASSED), ("--all-assumptions", ExitCode.BAD_INPUT)],
+)
+def test_what_if_lifts_its_limit_only_on_request(scenario, mcast, monkeypatch, flag, code) -> None:
+    monkeypatch.setattr(what_if, "MAX_COMBINATIONS", 1)
+
+    assert (
+        mcast("what-if", str(scenario("one", "first")), "--vary", "seed=1,2", "--no-cache", flag).code is code
+    )
 
 
 def test_every_time_is_a_duration_and_every_platform_has_both_names() -> None:

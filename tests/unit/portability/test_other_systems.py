@@ -80,6 +80,8 @@ end
 RUN = "runs/net-fixed-model-1"
 WITHOUT_LAB = {
     "--help": 0,
+    "examples querier": 0,
+    "examples --copy juniper-ex": 0,
     "check net.scenario.yaml tools.scenario.yaml": 0,
     "plan net.scenario.yaml": 0,
     "draw net.scenario.yaml -o net.svg": 0,

@@ -6,7 +6,8 @@ import re
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.scenario.faults import render_catalogue
+from multicast_harness._internal.scenario.faults import read_catalogue, render_catalogue
+from multicast_harness._internal.scenario.loader import load
 
 ROOT = Path(__file__).parents[3]
 
@@ -32,6 +33,18 @@ variants:
 def test_committed_fault_catalogue_is_current() -> None:
     shipped = (ROOT / "docs/reference/faults.md").read_text(encoding="utf-8")
     assert shipped == render_catalogue(ROOT / "scenarios"), "run: make faults"
+
+
+@pytest.mark.slow
+def test_every_bundled_scenario_has_a_source_a_symptom_and_a_unique_name() -> None:
+    entries = read_catalogue(ROOT / "scenarios")
+    assert [entry.name for entry in entries if not (entry.texts("source") and entry.texts("symptom"))] == []
+    assert len({entry.name for entry in entries}) == len(entries) > 0
+
+
+def test_source_is_optional_outside_the_catalogue() -> None:
+    loaded = load(Path("mine.scenario.yaml"), text=FILE.replace("source: [RFC 4541, a forum]\n", ""))
+    assert [variant.scenario.source for variant in loaded.variants] == [(), ()]
 
 
 def test_an_entry_contains_all_descriptive_fields(tmp_path: Path) -> None:

@@ -74,13 +74,30 @@ def test_scenario_without_top_level_network_key_is_recognised(tmp_path, network)
     assert is_ours_with(tmp_path, f"scenario: A title\nsource: a test\n{network}\nexpect: []\n")
 
 
+@pytest.mark.parametrize(
+    "network",
+    [
+        "topology: one-switch",
+        "network: {switches: {sw1: {}}}",
+        "network: {nodes: {n1: {}}}\nexpekt: []",
+        "variants: {first: {topology: one-switch}}",
+    ],
+)
+def test_scenario_with_only_a_title_and_a_network_is_recognised(tmp_path, network):
+    assert is_ours_with(tmp_path, f"scenario: A title\n{network}\n")
+
+
+def test_title_with_a_network_of_another_kind_is_not_recognised(tmp_path):
+    assert not is_ours_with(tmp_path, "scenario: Log in on a slow line\nnetwork: {latency: 300}\n")
+
+
 def test_unreadable_file_is_not_recognised(tmp_path):
     assert not is_scenario_file(tmp_path / "gone.scenario.yaml")
 
 
 def test_every_scenario_with_network_is_recognised():
     required = {name for name, field in Scenario.model_fields.items() if field.is_required()}
-    assert required == {"scenario", "source"}
+    assert required == {"scenario"}
     assert required | {"network", "topology", "variants"} <= KEYS <= set(Scenario.model_fields)
     assert all(is_scenario_file(path) for path in files([ROOT / "scenarios"]))
 

@@ -25,14 +25,15 @@ from multicast_harness._internal.errors import ExitCode, HarnessError, HostError
 from multicast_harness._internal.terminal import fit_terminal
 
 _COMMANDS = {
+    "examples": "List the bundled scenarios by symptom, or copy one.",
     "run": "Run scenarios in labs and evaluate the results.",
     "watch": "Watch a run in the terminal, live or as a replay.",
     "predict": "Predict scenario results with the model, without a lab.",
     "what-if": "Predict a scenario with every combination of settings.",
     "audit": "Find the single failures that stall, split or fence a cluster.",
-    "search": "Search for a sequence of faults that violates a scenario's expectations.",
-    "fix": "Search for changes that fix a network, and verify the best fix in a lab.",
-    "emit": "Print the configuration commands for a scenario's switch settings.",
+    "search": "Search for a sequence of faults that fails a scenario.",
+    "fix": "Search for a fix for a network, and verify it in a lab.",
+    "emit": "Print the configuration commands for a scenario's switches.",
     "check": "Validate scenario files and report every error.",
     "plan": "Print a scenario with every port, address and time resolved.",
     "draw": "Draw a scenario's network in SVG, Graphviz or draw.io format.",
@@ -41,22 +42,22 @@ _COMMANDS = {
     "report": "Write a report of one or more runs as a single HTML file.",
     "profiles": "Show how each vendor's switches handle multicast by default.",
     "platforms": "Test and compare how switch platforms behave.",
-    "calibrate": "Measure how your own switch handles multicast, and write its profile.",
-    "schema": "Print the comment that enables editor completion in scenario files.",
-    "collect": "Collect the network state, cluster status and logs of nodes into archives.",
-    "diagnose": "Find the cause of a cluster fault in collected archives, and a fix for it.",
-    "read": "Find the probable cause of a fault in pasted output and configurations.",
+    "calibrate": "Measure your own switch, and write its profile.",
+    "schema": "Print the comment that enables completion in editors.",
+    "collect": "Collect the state and logs of cluster nodes into archives.",
+    "diagnose": "Find the cause of a fault in collected archives, and a fix.",
+    "read": "Find the probable cause of a fault in pasted output.",
     "import": "Create a scenario from switch and cluster configurations.",
-    "check-change": "Check whether a configuration change makes any host lose traffic.",
+    "check-change": "Check whether a configuration change causes a loss of traffic.",
     "rehearse": "Rehearse a rollout in a replica, and find a safe order.",
     "doctor": "Check whether labs can run on this host.",
     "kernel": "Build and list kernels for labs in virtual time.",
     "image": "Prepare, list and remove the images that nodes run from.",
-    "mininet": "Show how to use the switch profiles and topologies in Mininet.",
+    "mininet": "Show how to use the profiles and topologies in Mininet.",
     "omping": "Test unicast and multicast between hosts, like omping.",
     "ssmpingd": "Respond to ssmping and asmping requests.",
-    "ssmping": "Test unicast and source-specific multicast from a host that runs ssmpingd.",
-    "asmping": "Test unicast and any-source multicast from a host that runs ssmpingd.",
+    "ssmping": "Test source-specific multicast from a host that runs ssmpingd.",
+    "asmping": "Test any-source multicast from a host that runs ssmpingd.",
     "mcfirst": "Join a group and show which datagrams arrive.",
     "tools": "Bundle the probe tools into a single file for cluster nodes.",
     "up": "Build a scenario's network as a persistent lab.",
@@ -64,15 +65,16 @@ _COMMANDS = {
     "exec": "Run a program on a lab node.",
     "shell": "Open a shell on a lab node.",
     "set": "Change a running lab.",
-    "traffic": "Start or stop a lab's streams, and show which hosts receive them.",
+    "traffic": "Start or stop a lab's streams, and show who receives them.",
     "capture": "Show or save the traffic on a lab interface.",
     "down": "Stop a persistent lab.",
-    "listen": "Show the querier, group members and flooded groups on an interface.",
+    "listen": "Show the querier, members and flooded groups on an interface.",
 }
+"""The summary of each command, which must fit on one line of ``mcast --help``."""
 _SUBPACKAGES = {
     "live": ("diagnose", "read", "tools"),
     "configs": ("import", "fix", "emit", "check-change", "rehearse", "audit"),
-    "scenarios": ("check", "plan", "draw", "run", "predict", "what-if", "search"),
+    "scenarios": ("examples", "check", "plan", "draw", "run", "predict", "what-if", "search"),
     "review": ("explain", "watch", "report", "judge"),
     "lab": ("up", "ps", "exec", "shell", "set", "traffic", "capture", "down"),
     "setup": ("doctor", "kernel", "image", "mininet", "schema", "profiles", "platforms", "calibrate"),
@@ -84,8 +86,10 @@ _WITHOUT_HEARTBEAT = frozenset(
 """The commands that give the terminal to another program, or show live traffic until the user ends them."""
 _OTHER_NAMES = {"situations": "platforms"}
 """Aliases for former command names and common guesses. They are not listed in the help."""
+_REQUESTS_FOR_EXAMPLES = frozenset({"list", "ls", "init", "new", "copy", "scenarios", "faults", "demo"})
+"""The words that a new user may try in order to find or create a scenario."""
 _GROUPS = {
-    "Check and run scenarios": "check plan draw run predict what-if audit search",
+    "Check and run scenarios": "examples check plan draw run predict what-if audit search",
     "Inspect results": "explain watch report judge",
     "Work in a persistent lab": "up ps exec shell set traffic capture down",
     "Diagnose a live network": "collect diagnose listen read omping ssmping asmping ssmpingd mcfirst tools",
@@ -121,7 +125,7 @@ _SIMILAR_COMMANDS = {
     ("profiles", "platforms", "calibrate"): "Use profiles to look up vendor defaults, platforms to compare "
     "their effects, and calibrate to measure your own switch.",
 }
-"""Advice on choosing between similar commands, shown in ``mcast --help`` and in the commands' own help."""
+"""Advice on choosing between similar commands, shown in the help of each of them."""
 
 _GC_THRESHOLD = 20_000
 """The number of new objects that starts a garbage collection.
@@ -131,29 +135,13 @@ Parsed configurations and run records stay alive, so Python's default of 700 sca
 _HELP = """A network simulator and pytest harness for multicast and cluster faults.
 
 \b
-Run scenarios, also with `pytest scenarios/`:
-  mcast run FILE.scenario.yaml        run it in network namespaces or Mininet
-  mcast predict FILE.scenario.yaml    simulate it without a lab
+Run a scenario:     mcast examples, then pytest, mcast run or mcast predict
+Reproduce a fault:  mcast collect, then mcast diagnose or mcast import
+Validate a fix:     mcast check-change, then mcast rehearse
 
 \b
-Reproduce a fault:
-  mcast collect --ssh n1 n2 n3        save the state and logs of a cluster
-  mcast diagnose ARCHIVE...           find the cause of its fault, and a fix
-  mcast import CONFIG...              create a scenario from configurations
-
-\b
-Validate a fix:
-  mcast check-change old/ new/        check a configuration change
-  mcast rehearse old/ new/            find a safe order for its rollout
-
-A scenario file describes a network, its traffic, its faults and the expected results. You can also test your
-own programs with pytest. For options and examples, run `mcast COMMAND --help`.
-
-\b
-Exit codes:
-  0 passed   1 an expectation failed   2 interrupted   3 internal error
-  4 invalid file or command line   5 nothing to do   6 not supported on this host
-  7 unverified: nothing failed, but input that may matter was not evaluated
+Exit codes: 0 passed, 1 failed, 2 interrupted, 3 internal error, 4 bad input,
+5 nothing to do, 6 unsupported host, 7 unverified (input was not evaluated)
 """
 
 
@@ -187,19 +175,22 @@ class _LazyGroup(SuggestingGroup):
         command.epilog = "\n\n".join(advice for names, advice in _SIMILAR_COMMANDS.items() if name in names)
         return command
 
+    def suggest_commands(self, ctx: click.Context, name: str) -> list[str]:
+        if name.casefold() in _REQUESTS_FOR_EXAMPLES:
+            return ["examples"]
+        return super().suggest_commands(ctx, name)
+
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         del ctx
         width = max(map(len, _COMMANDS))  # align the summaries across all groups
         for heading, names in _GROUPS.items():
             with formatter.section(heading):
                 formatter.write_dl([(name.ljust(width), _COMMANDS[name]) for name in names.split()])
-        with formatter.section("Choosing between similar commands"):
-            rows = [(", ".join(names), advice) for names, advice in _SIMILAR_COMMANDS.items()]
-            formatter.write_dl(rows, col_max=2)
 
 
 @click.group(cls=_LazyGroup, help=_HELP, context_settings={"help_option_names": ["-h", "--help"]})
 @click.version_option(multicast_harness.__version__, prog_name="mcast")
+@click.help_option("-h", "--help", help="Show this message, or the options and examples of a command.")
 @click.pass_context
 def cli(context: click.Context) -> None:
     """The root command group. Its help text is ``_HELP``."""

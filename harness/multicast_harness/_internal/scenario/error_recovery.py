@@ -35,7 +35,6 @@ Several passes may be needed, because removing a value can leave a required key 
 """
 _PLACEHOLDERS = {
     "scenario": "missing",
-    "source": "missing",
     "group": "239.255.255.250",
     "at": "0",
     "result": "all",

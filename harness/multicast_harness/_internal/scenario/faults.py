@@ -10,7 +10,6 @@ from __future__ import annotations
 import re
 import sys
 import textwrap
-from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -56,7 +55,8 @@ This page is generated from the files in `scenarios/`. To change it, edit those 
 
 Look up your symptom in the table, then run the scenario that most closely matches your network. `mcast run`
 runs the scenario in a lab, and `mcast predict` simulates it without a lab. Both commands accept the paths on
-this page from any working directory. All times are given in [scenario time](glossary.md).
+this page from any working directory, and `mcast examples --copy NAME` copies a scenario for you to edit.
+All times are given in [scenario time](glossary.md).
 
 Each scenario has several variants. A *fault* variant reproduces the problem, a *fix* variant resolves it,
 and a *control* variant provides a baseline for comparison. If a variant overrides settings of the base
@@ -69,7 +69,7 @@ The behaviour of each vendor's switch is defined by its [profile](platforms.md).
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _Entry:
+class CatalogueEntry:
     """A scenario file in the catalogue. ``path`` is relative to ``scenarios/``."""
 
     path: Path
@@ -85,6 +85,11 @@ class _Entry:
         """The file name without its suffix."""
         return self.path.name.removesuffix(_SUFFIX)
 
+    @property
+    def title(self) -> str:
+        """The scenario's one-line title."""
+        return self.texts("scenario")[0]
+
     def texts(self, key: str) -> tuple[str, ...]:
         """Return the strings under a key whose value is a string or a list of strings."""
         return _texts(self.tree.get(key))
@@ -95,30 +100,43 @@ class _Entry:
         return CAUSES.get(self.folder, self.folder.replace("-", " ").capitalize())
 
 
+def read_catalogue(folder: Path) -> list[CatalogueEntry]:
+    """Read all scenario files under ``folder``, whose subfolders are the causes, in page order."""
+    return sorted((_entry(path, folder) for path in folder.glob(f"*/**/*{_SUFFIX}")), key=_order)
+
+
+def group_by_symptom(entries: Iterable[CatalogueEntry]) -> dict[str, list[CatalogueEntry]]:
+    """Return the entries that have each symptom. The most common symptoms come first."""
+    groups: dict[str, list[CatalogueEntry]] = {}
+    for entry in entries:
+        for symptom in entry.texts("symptom"):
+            groups.setdefault(symptom, []).append(entry)
+    return dict(sorted(groups.items(), key=lambda group: -len(group[1])))
+
+
 def render_catalogue(folder: Path) -> str:
     """Render the catalogue of all scenario files under ``folder``, whose subfolders are the causes."""
-    entries = sorted((_entry(path, folder) for path in folder.glob(f"*/**/*{_SUFFIX}")), key=_order)
+    entries = read_catalogue(folder)
     return "\n".join((_INTRODUCTION, *_index(entries), *_sections(entries)))
 
 
-def _entry(path: Path, folder: Path) -> _Entry:
+def _entry(path: Path, folder: Path) -> CatalogueEntry:
     tree = read(path)
     assert isinstance(tree, Mapping), path
-    return _Entry(path=path.relative_to(folder), tree=tree)
+    return CatalogueEntry(path=path.relative_to(folder), tree=tree)
 
 
-def _order(entry: _Entry) -> tuple[int, str, str]:
+def _order(entry: CatalogueEntry) -> tuple[int, str, str]:
     known = list(CAUSES)
     return known.index(entry.folder) if entry.folder in known else len(known), entry.folder, entry.name
 
 
-def _index(entries: list[_Entry]) -> Iterator[str]:
+def _index(entries: list[CatalogueEntry]) -> Iterator[str]:
     """Yield the index table, with a row per symptom and cause. The most common symptoms come first."""
     yield "| Symptom | Category | Scenarios |"
     yield "|---|---|---|"
-    for symptom, _ in Counter(text for entry in entries for text in entry.texts("symptom")).most_common():
+    for symptom, matching in group_by_symptom(entries).items():
         label = symptom
-        matching = [entry for entry in entries if symptom in entry.texts("symptom")]
         for cause in dict.fromkeys(entry.cause for entry in matching):
             links = ", ".join(f"[{entry.name}](#{entry.name})" for entry in matching if entry.cause == cause)
             yield f"| {label} | {cause} | {links} |"
@@ -126,7 +144,7 @@ def _index(entries: list[_Entry]) -> Iterator[str]:
     yield ""
 
 
-def _sections(entries: list[_Entry]) -> Iterator[str]:
+def _sections(entries: list[CatalogueEntry]) -> Iterator[str]:
     for cause in dict.fromkeys(entry.cause for entry in entries):
         yield f"## {cause}\n"
         for entry in entries:
@@ -134,13 +152,13 @@ def _sections(entries: list[_Entry]) -> Iterator[str]:
                 yield from _lines(entry)
 
 
-def _lines(entry: _Entry) -> Iterator[str]:
+def _lines(entry: CatalogueEntry) -> Iterator[str]:
     """Yield the Markdown lines for one scenario in the fault catalogue.
 
     The lines give the title, description, symptoms, run command, variants and sources.
     """
     yield f"### {entry.name}\n"
-    yield _wrapped(" ".join((f"**{entry.texts('scenario')[0]}.**", *entry.texts("about")))) + "\n"
+    yield _wrapped(" ".join((f"**{entry.title}.**", *entry.texts("about")))) + "\n"
     if symptoms := entry.texts("symptom"):
         yield _wrapped(f"{'Symptoms' if len(symptoms) > 1 else 'Symptom'}: {'; '.join(symptoms)}.") + "\n"
     yield f"    mcast run scenarios/{entry.path}\n"

@@ -65,7 +65,7 @@ class Scenario(Strict):
     """A scenario file, or one of its variants merged over the base scenario."""
 
     scenario: str = Field(min_length=3, description="The title of the scenario, on one line.")
-    source: Texts = Field(description="Where this fault was observed or described.")
+    source: Texts = Field((), description="Where this fault was observed or described.")
     about: str = Field("", description="A description of what happens and why.")
     role: VariantRole | None = Field(None, description="The role of a scenario that has no variants.")
     symptom: Texts = Field((), description="The symptoms that a user with this fault would report.")

@@ -1,9 +1,10 @@
 """Decide which ``*.scenario.yaml`` files belong to this harness, since other tools use that suffix too.
 
-A file belongs to the harness if it has at least three of ``KEYS`` at its top level. Every scenario with a
-network has three of those keys and most have five, so a file that lacks one or two is usually still
-recognised and its errors are reported. Keys that other scenario languages also use (name, description, seed,
-timeline, steps) are not counted.
+A file belongs to the harness if it has at least three of ``KEYS`` at its top level. Most scenarios have four
+or five, so a file that lacks one is usually still recognised and its errors are reported. The smallest
+scenario has only a title and a network, so two keys suffice if the file has a title and names devices or a
+topology. Keys that other scenario languages also use (name, description, seed, timeline, steps) are not
+counted.
 
 The file must also describe a network, because keys such as scenario, source and expect suit any test tool.
 A misspelt or misplaced network key is sufficient, so that the loader reports the error.
@@ -34,6 +35,8 @@ _KEY_AT_MARGIN = re.compile(r"""^["']?(\w+)["']?[ \t]*:(?=\s|$)""", re.MULTILINE
 _NETWORK_KEYS = frozenset({"network", "topology", "traffic"})
 _NESTED_NETWORK_KEY = re.compile(r"""\b(?:switches|topology)["']?[ \t]*:""")
 """Matches a network that is defined only in a variant, or whose heading is missing or wrongly indented."""
+_SMALLEST_SCENARIOS = ({"scenario", "network"}, {"scenario", "topology"}, {"scenario", "variants"})
+_DEVICES_KEY = re.compile(r"""\b(?:switches|bridges|nodes|topology)["']?[ \t]*:""")
 _TYPO_SIMILARITY = 0.7
 
 
@@ -58,8 +61,9 @@ def describe_skipped_files(files: Iterable[Path]) -> str:
 
 
 def _is_scenario(keys: list[str], text: str) -> bool:
-    if len(KEYS.intersection(keys)) < MIN_KEYS:
-        return False
+    known = KEYS.intersection(keys)
+    if len(known) < MIN_KEYS:
+        return known in _SMALLEST_SCENARIOS and _DEVICES_KEY.search(text) is not None
     if _NETWORK_KEYS.intersection(keys) or _NESTED_NETWORK_KEY.search(text):
         return True
     return any(closest_match(key, _NETWORK_KEYS, cutoff=_TYPO_SIMILARITY) for key in keys)

@@ -63,6 +63,11 @@ def network(node: Node, scenario: Path) -> Mapping:
     return filled
 
 
+def find_file(node: Node, scenario: Path) -> Path:
+    """Return the file that a ``topology:`` entry refers to. Raises ScenarioError."""
+    return _path(_use(node).name, scenario)
+
+
 def _use(node: Node) -> Use:
     if not isinstance(node, Mapping):
         raise ScenarioError(

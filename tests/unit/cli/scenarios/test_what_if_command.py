@@ -128,7 +128,7 @@ def test_too_many_combinations_require_all_option(mcast: Mcast, file: str) -> No
     result = mcast("what-if", file, "--vary", "seed=1..200", "--vary", "nodes.n.count=2..101")
 
     assert result.code is ExitCode.BAD_INPUT
-    assert "40000 combinations exceed the limit of 10000; use --all" in result.err
+    assert "40000 combinations exceed the limit of 10000; use --no-limit" in result.err
 
 
 def test_all_option_lifts_combination_limit(mcast: Mcast, file: str, monkeypatch: pytest.MonkeyPatch) -> None:

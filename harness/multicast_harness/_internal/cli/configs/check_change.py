@@ -53,7 +53,7 @@ Examples:
   mcast check-change sw1.cfg ticket.txt
   mcast check-change running/ --commands sw1=change.txt --steps --rollback undo.txt
   mcast check-change --require-healthy --flow tcp:10.0.60.5:3260 running/ planned/
-  mcast check-change --vlan 44 running/ planned/
+  mcast check-change --only-vlan 44 running/ planned/
   mcast check-change --markdown comment.md --junit report.xml running/ planned/
   mcast check-change --accept planned/sw1.cfg:14 running/ planned/
 
@@ -86,7 +86,7 @@ Exit codes:
     multiple=True,
     help="Check that the commands in FILE undo the change. Can be repeated.",
 )
-@click.option("--vlan", type=click.IntRange(1, 4094), help="Check only this VLAN.")
+@click.option("--only-vlan", "--vlan", "vlan", type=click.IntRange(1, 4094), help="Check only this VLAN.")
 @change_options
 @click.option("--require-healthy", is_flag=True, help="Also fail if a need is still degraded or broken.")
 @click.option(

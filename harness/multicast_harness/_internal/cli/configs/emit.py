@@ -29,14 +29,20 @@ known command are listed. Commands that were not found in any document, configur
 Examples:
   mcast emit customer.scenario.yaml --switch sw1
   mcast emit lost.scenario.yaml::querier-on
-  mcast emit lost.scenario.yaml::querier-on --switch sw1 --platform dell-os10
+  mcast emit lost.scenario.yaml::querier-on --switch sw1 --syntax dell-os10
 """
 
 
 @click.command(name="emit", help=_EXAMPLES)
 @click.argument("file", metavar="FILE[::VARIANT]")
 @click.option("--switch", "only", metavar="NAME", default="", help="Print the commands for this switch only.")
-@click.option("--platform", type=PlatformChoice(data.switches), help="Use this platform's command syntax.")
+@click.option(
+    "--syntax",
+    "--platform",
+    "platform",
+    type=PlatformChoice(data.switches),
+    help="Use this platform's command syntax.",
+)
 @common.json_option(help="Print the steps as JSON.")
 def command(file: str, only: str, platform: str | None, wants_json: bool) -> ExitCode:
     """Print the configuration commands for each variant."""

@@ -105,7 +105,9 @@ lab refutes the fix. It is 5 if --write-fix is given but no fix can be written.
 )
 @kernel_option
 @click.option(
+    "--syntax",
     "--platform",
+    "platform",
     type=PlatformChoice(data.switches),
     help="Use this platform's command syntax for switches whose profile has no platform.",
 )

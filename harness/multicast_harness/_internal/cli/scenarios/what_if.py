@@ -76,12 +76,10 @@ show "refused" and the exit code is 4.
 @common.json_option()
 @common.quiet_option()
 @click.option(
-    "--all", "wants_all", is_flag=True,
-    help=f"List every assumption, and allow more than {MAX_COMBINATIONS} combinations.",
-)  # fmt: skip
-@click.option(
-    "--all-assumptions", "show_all", is_flag=True, help="List every assumption, but keep that limit."
+    "--all-assumptions", "show_all", is_flag=True, help="List every assumption instead of a summary."
 )
+@click.option("--no-limit", is_flag=True, help=f"Allow more than {MAX_COMBINATIONS} combinations.")
+@click.option("--all", "wants_all", is_flag=True, help="The same as --all-assumptions --no-limit.")
 @prediction_options
 def command(
     file: str,
@@ -91,6 +89,7 @@ def command(
     wants_all: bool,
     predicting: PredictionOptions,
     show_all: bool = False,
+    no_limit: bool = False,
 ) -> ExitCode:
     """Predict every combination of settings."""
     if wants_json and form == "csv":
@@ -102,10 +101,11 @@ def command(
     for question in questions:
         question.validate()
     size = sum(question.size for question in questions)
-    if size > MAX_COMBINATIONS and not wants_all:
+    if size > MAX_COMBINATIONS and not (no_limit or wants_all):
         raise click.UsageError(
-            f"{size} combinations exceed the limit of {MAX_COMBINATIONS}; use --all to predict them anyway, "
-            "or shorten the ranges with steps such as 2..64/2 or 2..64*2"
+            f"{size} combinations exceed the limit of {MAX_COMBINATIONS}; "
+            "use --no-limit to predict them anyway, or shorten the ranges with steps such as 2..64/2 "
+            "or 2..64*2"
         )
     with predicting.campaign() as campaign:
         found, code = _predict_all(questions, ProgressLine(sys.stderr, size), campaign)

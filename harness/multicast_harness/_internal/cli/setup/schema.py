@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import click
 
-from multicast_harness import shipped
 from multicast_harness._internal.cli.shared import common
+from multicast_harness._internal.cli.shared.bundled import modeline, schema_file
 from multicast_harness._internal.errors import ExitCode
 
 _EXAMPLES = """Print the yaml-language-server comment that points editors to the schema for scenario files.
@@ -27,9 +27,8 @@ Examples:
 @common.json_option(help="Print the schema itself.")
 def command(kind: str, wants_json: bool) -> ExitCode:
     """Print the modeline or the schema."""
-    file = shipped.folder("schema") / f"{kind}.schema.json"
     if wants_json:
-        click.echo(file.read_text(encoding="utf-8"), nl=False)
+        click.echo(schema_file(kind).read_text(encoding="utf-8"), nl=False)
     else:
-        click.echo(f"# yaml-language-server: $schema={file}")
+        click.echo(modeline(kind))
     return ExitCode.PASSED

@@ -1,4 +1,4 @@
-"""Let a command read the bundled scenarios and example sites from any working directory."""
+"""Let a command read the bundled scenarios, schemas and example sites from any working directory."""
 
 from __future__ import annotations
 
@@ -11,6 +11,18 @@ from typing import Any
 import click
 
 from multicast_harness import shipped
+
+MODELINE_PREFIX = "# yaml-language-server: $schema="
+
+
+def schema_file(kind: str) -> Path:
+    """Return this installation's JSON schema for a scenario, a topology or a profile."""
+    return shipped.folder("schema") / f"{kind}.schema.json"
+
+
+def modeline(kind: str) -> str:
+    """Return the comment that points an editor to ``schema_file``."""
+    return f"{MODELINE_PREFIX}{schema_file(kind)}"
 
 
 def find_bundled_copy(path: Path) -> Path | None:

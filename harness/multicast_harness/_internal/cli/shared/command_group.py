@@ -17,10 +17,14 @@ class SuggestingGroup(click.Group):
         """Return the name, the command and the remaining arguments. Raises UsageError for an unknown name."""
         name = args[0]
         if not (ctx.resilient_parsing or name.startswith("-")) and self.get_command(ctx, name) is None:
-            similar = " or ".join(map(repr, _similar_commands(name, self.list_commands(ctx))))
+            similar = " or ".join(map(repr, self.suggest_commands(ctx, name)))
             suggestion = f" Did you mean {similar}?" if similar else ""
             ctx.fail(f"No such command {name!r}.{suggestion}")
         return super().resolve_command(ctx, args)
+
+    def suggest_commands(self, ctx: click.Context, name: str) -> list[str]:
+        """Return the commands that the user may have meant by an unknown name."""
+        return _similar_commands(name, self.list_commands(ctx))
 
 
 def _similar_commands(name: str, commands: list[str]) -> list[str]:

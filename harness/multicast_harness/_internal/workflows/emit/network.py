@@ -191,7 +191,7 @@ def _part(
 ) -> DeviceCommands:
     devices = device_names(name, switch.count)
     if platform is None:
-        reason = f'profile "{switch.profile}" has no command templates; use --platform to select a platform'
+        reason = f'profile "{switch.profile}" has no command templates; use --syntax to select a platform'
         steps = Steps(steps=(), without=(reason,) if after or before else ())
         return DeviceCommands(devices=devices, title=switch.profile, platform=None, steps=steps)
     if platform.mtu_on_members:

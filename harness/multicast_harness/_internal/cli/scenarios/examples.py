@@ -1,0 +1,205 @@
+"""``mcast examples``: list the bundled scenarios by symptom, or copy one with the files that it needs."""
+
+from __future__ import annotations
+
+import json
+import re
+import shlex
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
+
+import click
+
+from multicast_harness import shipped
+from multicast_harness._internal.cli.shared import common
+from multicast_harness._internal.cli.shared.bundled import MODELINE_PREFIX, modeline
+from multicast_harness._internal.errors import ExitCode, write_error
+from multicast_harness._internal.name_matching import resolve_name
+from multicast_harness._internal.output import OverwriteError, write_output
+from multicast_harness._internal.scenario import topology
+from multicast_harness._internal.scenario.faults import CatalogueEntry, group_by_symptom, read_catalogue
+from multicast_harness._internal.scenario.file_names import scenario_stem
+from multicast_harness._internal.scenario.source import closest
+from multicast_harness._internal.terminal import fit_terminal, wrap
+from multicast_harness._internal.text import count
+
+_HELP = """List the bundled scenarios by symptom, or copy one to run and edit it.
+
+With WORDs, the command lists only the scenarios whose name, category, title, symptoms or description contain
+every word, and adds their titles.
+
+--copy creates the folder NAME, with the scenario, its topology and any configuration files that it was
+imported from. Each variant of the copy is a test for pytest. The command never overwrites a file.
+
+\b
+Examples:
+  mcast examples
+  mcast examples fenced
+  mcast examples cisco querier
+  mcast examples --copy juniper-ex && pytest juniper-ex
+  mcast examples --copy juniper-ex --folder tests
+"""
+
+
+@click.command(name="examples", help=_HELP)
+@click.argument("words", metavar="[WORD]...", nargs=-1)
+@click.option("--copy", "name", metavar="NAME", help="Copy this scenario. The name can be abbreviated.")
+@common.folder_option(help="Where to create the folder of the copy. The default is the current folder.")
+@common.json_option(help="Print the scenarios, or the paths of the copied files, as JSON.")
+def command(words: tuple[str, ...], name: str | None, folder: Path | None, wants_json: bool) -> ExitCode:
+    """List or copy the bundled scenarios."""
+    if name is None and folder is not None:
+        raise click.UsageError("--folder requires --copy NAME")
+    if name is not None and words:
+        raise click.UsageError(
+            f'--copy takes one name, so "{words[0]}" is unexpected; use --folder for a path'
+        )
+    entries = read_catalogue(shipped.folder("scenarios"))
+    if name is None:
+        return _list(entries, words, wants_json)
+    entry = _find_entry(entries, name)
+    destination = (folder or Path()) / entry.name
+    paths = copy_example(entry, destination)
+    if wants_json:
+        click.echo(json.dumps([str(path) for path in paths], indent=2))
+    else:
+        click.echo("\n".join(_describe_copy(entry, destination, paths)))
+    return ExitCode.PASSED
+
+
+def _list(entries: Sequence[CatalogueEntry], words: Sequence[str], wants_json: bool) -> ExitCode:
+    matching = [entry for entry in entries if _matches(entry, words)]
+    if wants_json:
+        click.echo(json.dumps([_entry_data(entry) for entry in matching], indent=2))
+    elif matching:
+        click.echo("\n".join(_describe_matches(matching, is_filtered=bool(words))))
+    if not matching:
+        click.echo(fit_terminal(_describe_no_match(entries, words), err=True), err=True)
+        return ExitCode.NOTHING
+    return ExitCode.PASSED
+
+
+def _searched_text(entry: CatalogueEntry) -> str:
+    parts = (entry.path.as_posix(), entry.cause, entry.title, *entry.texts("symptom"), *entry.texts("about"))
+    return " ".join(parts).casefold()
+
+
+def _matches(entry: CatalogueEntry, words: Sequence[str]) -> bool:
+    text = _searched_text(entry)
+    return all(word.casefold() in text for word in words)
+
+
+def _entry_data(entry: CatalogueEntry) -> dict[str, object]:
+    return {
+        "name": entry.name,
+        "title": entry.title,
+        "symptoms": entry.texts("symptom"),
+        "category": entry.cause,
+        "file": f"scenarios/{entry.path.as_posix()}",
+    }
+
+
+def _describe_matches(entries: Sequence[CatalogueEntry], *, is_filtered: bool) -> Iterator[str]:
+    """Yield the lines of the list. The complete list would be too long with titles, so it has only names."""
+    width = max(len(entry.name) for entry in entries)
+    for symptom, group in group_by_symptom(entries).items():
+        yield f"{symptom[0].upper()}{symptom[1:]}:"
+        if is_filtered:
+            for entry in group:
+                yield from wrap(f"  {entry.name:<{width}}  ", entry.title)
+        else:
+            yield from wrap("  ", ", ".join(entry.name for entry in group))
+        yield ""
+    total = count(len(entries), "scenario")
+    if is_filtered:
+        yield f"Found {total}."
+    else:
+        yield f"To search these {total} and see their titles: mcast examples WORD"
+    yield "To copy one: mcast examples --copy NAME"
+
+
+def _describe_no_match(entries: Sequence[CatalogueEntry], words: Sequence[str]) -> str:
+    """Name the first word that no scenario contains, and suggest another spelling."""
+    text = " ".join(map(_searched_text, entries))
+    for word in words:
+        if word.casefold() not in text:
+            known = set(re.findall(r"\w[\w-]+", text))
+            hint = closest(word, known, cutoff=0.75) or "; run mcast examples to list all symptoms"
+            return f'no bundled scenario mentions "{word}"{hint}'
+    return "no bundled scenario mentions all of these words; use fewer words"
+
+
+def _find_entry(entries: Sequence[CatalogueEntry], name: str) -> CatalogueEntry:
+    """Return the entry with a name, or with a path that the fault catalogue prints."""
+    by_name = {entry.name: entry for entry in entries}
+    return by_name[resolve_name(scenario_stem(Path(name).name), by_name, "example")]
+
+
+def copy_example(entry: CatalogueEntry, destination: Path) -> list[Path]:
+    """Copy a bundled scenario and its files into a folder, and return their paths. Raises HostError.
+
+    If the folder has a different file under one of the names, nothing is written.
+    """
+    contents = {destination / name: _copied_content(source) for name, source in _source_files(entry).items()}
+    try:
+        _check_existing_files(contents)
+        for path, content in contents.items():
+            if not path.exists():
+                path.parent.mkdir(parents=True, exist_ok=True)
+                write_output(path, content)
+    except OSError as error:
+        raise write_error(destination, error, option="--folder DIR") from error
+    return list(contents)
+
+
+def _check_existing_files(contents: Mapping[Path, bytes]) -> None:
+    remedy = "move it away, or choose another place with --folder"
+    for path, content in contents.items():
+        for parent in path.parents:
+            if _is_taken(parent) and not parent.is_dir():
+                raise OverwriteError(f"{parent} already exists and is not a folder", remedy)
+        is_same = path.is_file() and path.read_bytes() == content
+        if _is_taken(path) and not is_same:
+            raise OverwriteError(f"{path} already exists and differs from the bundled file", remedy)
+
+
+def _is_taken(path: Path) -> bool:
+    return path.exists() or path.is_symlink()
+
+
+def _source_files(entry: CatalogueEntry) -> dict[Path, Path]:
+    """Return the bundled files of a scenario, keyed by their paths within the copy."""
+    from multicast_harness._internal.scenario.loader import load  # noqa: PLC0415  a list needs no validation
+
+    scenario = shipped.folder("scenarios") / entry.path
+    files = {Path(scenario.name): scenario}
+    # A customer case has a dedicated folder, with the configurations whose lines the scenario cites.
+    if scenario.parent.name == entry.name:
+        for path in sorted(scenario.parent.iterdir()):
+            if path.is_file():
+                files[Path(path.name)] = path
+    for variant in load(scenario).variants:
+        use = variant.written.get("topology")
+        if use is not None:
+            path = topology.find_file(use, scenario)
+            files[Path("topologies", path.name)] = path
+    return files
+
+
+def _copied_content(source: Path) -> bytes:
+    """Return a file's content. A modeline has a relative path, so it is replaced with one that works."""
+    content = source.read_bytes()
+    if not content.startswith(MODELINE_PREFIX.encode()):
+        return content
+    kind = "topology" if source.name.endswith(topology.SUFFIX) else "scenario"
+    return modeline(kind).encode() + content[content.index(b"\n") :]
+
+
+def _describe_copy(entry: CatalogueEntry, destination: Path, paths: Sequence[Path]) -> Iterator[str]:
+    argument = shlex.quote(str(destination))
+    yield from wrap("", f"Copied {entry.name}: {entry.title}")
+    for path in paths:
+        yield f"  {path}"
+    yield ""
+    yield f"Run it in network namespaces:  pytest {argument}"
+    yield f"Or simulate it on any host:    pytest {argument} --harness-backend model"
