@@ -1,6 +1,7 @@
 """The boundary between the public modules and ``_internal``."""
 
 import ast
+import re
 from collections import Counter
 from importlib import import_module
 from pathlib import Path
@@ -40,6 +41,16 @@ def test_package_contains_only_the_public_modules():
 def test_internal_modules_have_plain_names():
     names = {part for path in SOURCES for part in path.relative_to(PACKAGE / "_internal").parts}
     assert {name for name in names if name.startswith("_")} == {"__init__.py", "__main__.py"}
+
+
+@pytest.mark.slow
+def test_no_module_imports_a_private_name_of_another_module():
+    found = []
+    for path in SOURCES:
+        for node in ast.walk(ast.parse(path.read_text("utf-8"))):
+            if isinstance(node, ast.ImportFrom) and (node.level or node.module.startswith(PACKAGE.name)):
+                found += [(path.name, alias.name) for alias in node.names if re.match("_[^_]", alias.name)]
+    assert [entry for entry in found if entry[1] not in {"_compat", "_internal"}] == []
 
 
 def test_no_folder_has_more_than_35_modules():

@@ -14,9 +14,9 @@ from multicast_harness._internal.ingest.draft.measured_profiles import assign_pr
 from multicast_harness._internal.ingest.draft.model import Draft
 from multicast_harness._internal.ingest.draft.progress import named_switches
 from multicast_harness._internal.ingest.draft.reimport.updates import (
-    _has_multihomed_node,
-    _node_vlans,
-    _ports_in,
+    has_multihomed_node,
+    read_node_vlans,
+    read_used_ports,
     vlans_in,
 )
 from multicast_harness._internal.ingest.draft.text import scenario_text
@@ -126,12 +126,17 @@ def _load_existing(text: str, folder: Path | None) -> LoadedVariant | None:
 def draft_network(site: Site, vlan: int | None, before: str = "", *, only_link: int | None = None) -> Draft:
     """Draft a network from a site. For a re-import, ``before`` is the existing scenario's text."""
     drafted = draft_site(
-        site, vlan, site.assumptions, also=vlans_in(before), ports=_ports_in(before), only_link=only_link
+        site,
+        vlan,
+        site.assumptions,
+        also=vlans_in(before),
+        ports=read_used_ports(before),
+        only_link=only_link,
     )
-    if before and any(node.nics for node in drafted.nodes) and not _has_multihomed_node(before):
+    if before and any(node.nics for node in drafted.nodes) and not has_multihomed_node(before):
         # A re-import does not add interfaces. The planner reports the links that the scenario lacks.
         return draft_network(site, vlan, before, only_link=0)
-    chosen = _node_vlans(before)
+    chosen = read_node_vlans(before)
     expected = {drafted.vlan, *(node.vlan for node in drafted.nodes), *(link.vlan for link in drafted.links)}
     if vlan is None and drafted.is_vlan_guessed and len(chosen) == 1 and not chosen & expected:
         return draft_network(site, chosen.pop(), before)  # the user has corrected the guess

@@ -21,7 +21,7 @@ from multicast_harness._internal.reporting.html import target
 from multicast_harness._internal.reporting.html.grid import result_of
 from multicast_harness._internal.reporting.html.report import Run, report
 from multicast_harness._internal.reporting.results import Result, load_test_result
-from multicast_harness._internal.workflows.advice import _declared_advice
+from multicast_harness._internal.workflows.advice import declared_advice
 
 
 class HtmlReportPlugin:
@@ -99,7 +99,7 @@ class HtmlReportPlugin:
             self._summary = f"no scenarios or {FIXTURE} tests ran, so {self._file} was not written"
             return
         try:
-            page = report(tuple(self._runs.values()), None, _declared_advice)
+            page = report(tuple(self._runs.values()), None, declared_advice)
             target.write(page, self._file, option="--harness-html")
             self._summary = f"report: {self._file}"
         except HostError as error:

@@ -89,7 +89,7 @@ def _uses_multicast(plan: Plan) -> bool:
     )
 
 
-def _declared_advice(outcome: Outcome) -> tuple[Advice, Plan] | None:
+def declared_advice(outcome: Outcome) -> tuple[Advice, Plan] | None:
     """Return the changes and the plan of the fix that a run's scenario file defines, without a search."""
     if outcome.plan.configure_steps:
         return None

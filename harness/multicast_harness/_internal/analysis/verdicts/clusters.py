@@ -38,7 +38,7 @@ def evaluate_cluster(history: History, expectation: ExpectCluster, slack_s: floa
 
     A match within ``slack_s`` of the expected time also passes.
     """
-    cluster = _cluster(history, expectation)
+    cluster = expected_cluster(history, expectation)
     at = f"{cluster.name} at {phrases.format_time(expectation.at_s)}"
     expected = f"{at}: {'; '.join(_wanted(history, expectation, cluster))}"
     wrong = tuple(_differences(history, expectation, cluster, expectation.at_s))
@@ -58,13 +58,15 @@ def evaluate_cluster(history: History, expectation: ExpectCluster, slack_s: floa
     losses = [] if expectation.whole is False else _first_losses(history, cluster, expectation.at_s)
     first = traced = None
     if losses:
-        first = traced = _with_failing_path(history, losses[0])
+        first = traced = with_failing_path(history, losses[0])
         if first is None:
             first = losses[0]
             traced = _explicable_loss(history, cluster, losses, expectation.at_s)
     cause = ""
     if expectation.whole is not False and (traced is None or _trace(history, traced).passes):
-        cause = _link_failure(history, cluster, expectation) or _power_steps(history, cluster, expectation)
+        cause = _link_failure(history, cluster, expectation) or describe_power_steps(
+            history, cluster, expectation
+        )
         traced = None if cause else traced
     if votes := _quorum_cause(history, expectation, cluster):
         if _is_whole(_rings(history, cluster, expectation.at_s)):  # any earlier loss is over
@@ -213,7 +215,7 @@ def _explicable_loss(
     receiver comes first, so that the limited search covers as many nodes as possible.
     """
     first = losses[0]
-    if _is_dropped(history, replace(first, number=first.number + 1)):
+    if is_dropped(history, replace(first, number=first.number + 1)):
         return first  # the tables were just changing, and the verdict explains the following message
     by_receiver: dict[str, Violation] = {}
     for lost in losses:
@@ -222,7 +224,7 @@ def _explicable_loss(
     chosen = [*by_receiver.values(), *others][:_MOST_PAIRS]
     end = first_due(first.pair.stream, at_s - cluster.period_s - cluster.uneven_s)
     for lost in (*chosen[1:], *(last for lost in chosen if (last := _last_loss(history, lost, end)))):
-        found = next((path for path in _paths(lost) if _is_dropped(history, path)), None)
+        found = next((path for path in _paths(lost) if is_dropped(history, path)), None)
         if found is not None:
             is_later = found.at_s > first.at_s + cluster.period_s + cluster.uneven_s
             return replace(found, what=f"{LOST} (earlier losses are unexplained)") if is_later else found
@@ -236,7 +238,7 @@ def _last_loss(history: History, lost: Violation, end: int) -> Violation | None:
     return replace(lost, number=number) if number >= 0 else None
 
 
-def _with_failing_path(history: History, lost: Violation) -> Violation | None:
+def with_failing_path(history: History, lost: Violation) -> Violation | None:
     """Return a violation that identifies the direction and type of corosync traffic that the network drops.
 
     Return None if the network forwards all traffic between the two nodes.
@@ -256,7 +258,7 @@ def _paths(lost: Violation) -> Iterator[Violation]:
             yield replace(lost, pair=replace(pair, stream=stream, sender=sender, receiver=receiver))
 
 
-def _is_dropped(history: History, lost: Violation) -> bool:
+def is_dropped(history: History, lost: Violation) -> bool:
     """Return whether a hop drops or may drop a message, and the message was not delivered."""
     found = _trace(history, lost)
     return not found.passes and not found.delivered
@@ -299,7 +301,7 @@ def _describe_exit(history: History, end: ToolEnded) -> str:
     return f"Corosync on {end.host} exited with status {end.status} at {time}{quote_exit(history, end)}."
 
 
-def _power_steps(history: History, cluster: PlanCorosync, expectation: ExpectCluster) -> str:
+def describe_power_steps(history: History, cluster: PlanCorosync, expectation: ExpectCluster) -> str:
     """Describe the shutdowns, crashes, boots and pauses of cluster nodes in the expectation's time window.
 
     Return an empty string if there are none, or if the running nodes are not all in the same ring.
@@ -321,7 +323,8 @@ def _power_verb(action: Action) -> str:
     return "was reset" if is_reset else _POWER_VERBS[action.kind]
 
 
-def _cluster(history: History, expectation: ExpectCluster) -> PlanCorosync:
+def expected_cluster(history: History, expectation: ExpectCluster) -> PlanCorosync:
+    """Return the corosync cluster that an expectation refers to."""
     found = next(
         planned_tool for planned_tool in history.plan.tools if planned_tool.number == expectation.tool
     )

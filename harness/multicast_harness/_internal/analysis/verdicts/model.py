@@ -129,7 +129,7 @@ class Verdict:
     """For an unmet expectation about a program, its last output and the steps, as lines of text."""
 
 
-def _assumptions_of(plan: Plan, verdicts: Iterable[Verdict]) -> tuple[Assumption, ...]:
+def result_assumptions(plan: Plan, verdicts: Iterable[Verdict]) -> tuple[Assumption, ...]:
     """Return all assumptions that a result depends on, without duplicates."""
     conditional = (assumption for verdict in verdicts for assumption in verdict.assumptions)
     return tuple(dict.fromkeys((*relevant_assumptions(plan), *conditional)))

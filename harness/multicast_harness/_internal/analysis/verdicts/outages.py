@@ -11,11 +11,11 @@ from multicast_harness._internal.analysis.observations.schedule import first_due
 from multicast_harness._internal.analysis.verdicts import phrases
 from multicast_harness._internal.analysis.verdicts.availability import Availability
 from multicast_harness._internal.analysis.verdicts.clusters import (
-    _cluster,
-    _is_dropped,
-    _power_steps,
-    _with_failing_path,
+    describe_power_steps,
     evaluate_cluster,
+    expected_cluster,
+    is_dropped,
+    with_failing_path,
 )
 from multicast_harness._internal.analysis.verdicts.delivery import LOST
 from multicast_harness._internal.analysis.verdicts.fencing import (
@@ -79,13 +79,13 @@ def evaluate_with_outages(history: History, expectation: ExpectCluster, slack_s:
         return finding
     from multicast_harness._internal.analysis.verdicts.own_token import explain_own_token  # noqa: PLC0415  only needed for failures
 
-    own_token = explain_own_token(history, _cluster(history, expectation), expectation.at_s)
+    own_token = explain_own_token(history, expected_cluster(history, expectation), expectation.at_s)
     return replace(finding, cause=f"{finding.cause} {own_token}".strip())
 
 
 def _evaluate_parts(history: History, expectation: ExpectCluster, slack_s: float) -> Finding:
     finding = evaluate_cluster(history, expectation, slack_s)
-    cluster = _cluster(history, expectation)
+    cluster = expected_cluster(history, expectation)
     checks = list(_checks(history, expectation, cluster, slack_s))
     checks += _redundancy(history, expectation, cluster, slack_s)
     if not checks:
@@ -113,11 +113,11 @@ def _evaluate_parts(history: History, expectation: ExpectCluster, slack_s: float
     excess = next((check for check in failed if check.is_excess), None)
     first = None if excess is None else _cause(history, cluster, excess)
     cause = ""
-    if excess is not None and (first is None or not _is_dropped(history, first)):
+    if excess is not None and (first is None or not is_dropped(history, first)):
         from multicast_harness._internal.analysis.explanation.trace import explain_link_failure  # noqa: PLC0415  only needed for failures
 
         cause = explain_link_failure(history, cluster, excess.from_s - 3 * cluster.token_s, expectation.at_s)
-        cause = cause or _power_steps(history, cluster, expectation)
+        cause = cause or describe_power_steps(history, cluster, expectation)
     reasons = [cause, *(check.cause for check in failed)]
     if excess is not None:
         reasons.insert(1, _why_so_long(history, cluster, failed))
@@ -264,7 +264,7 @@ def _cause(history: History, cluster: PlanCorosync, check: Check) -> Violation |
     pairs = sorted(combinations(hosts, 2), key=lambda pair: check.node not in pair)
     for sender, receiver in pairs[:_MAX_PAIRS]:
         pair = Pair(stream=stream, sender=sender, receiver=receiver, parts=(), judged=1)
-        lost = _with_failing_path(history, Violation(pair=pair, number=number, arrived=False, what=LOST))
+        lost = with_failing_path(history, Violation(pair=pair, number=number, arrived=False, what=LOST))
         if lost is not None:
             return lost
     return None

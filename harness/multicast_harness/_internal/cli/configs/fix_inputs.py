@@ -35,11 +35,11 @@ def scenario_argument(files: tuple[str, ...], options: SiteOptions = NO_OPTIONS)
             raise click.UsageError(f"{option} applies only to configuration files, not to a scenario")
         yield files[0]
         return
-    from multicast_harness._internal.cli.configs.importing import _imported_text  # noqa: PLC0415  Scenarios need no parsers.
+    from multicast_harness._internal.cli.configs.importing import import_argument_files  # noqa: PLC0415  Scenarios need no parsers.
 
     with tempfile.TemporaryDirectory(prefix=_FOLDER_PREFIX) as folder:
         path = Path(folder, f"imported{SUFFIX}")
-        write_output(path, _imported_text(files, options))
+        write_output(path, import_argument_files(files, options))
         try:
             yield str(path)
         except ScenarioError as error:

@@ -33,11 +33,11 @@ from multicast_harness._internal.ingest.draft.redaction import (
     redacted_lines,
 )
 from multicast_harness._internal.ingest.draft.reimport.updates import (
-    _assumptions_in,
-    _recorded,
-    _update,
-    _without_linked,
+    merge_draft,
     missing_entries,
+    read_assumptions,
+    with_import_record,
+    without_existing_links,
 )
 from multicast_harness._internal.ingest.draft.text import scenario_text
 from multicast_harness._internal.ingest.file_parser import FileStatus
@@ -169,7 +169,7 @@ def _report_unused(found: Site, files: tuple[str, ...], limit: int | None, *, ha
         click.echo(f"{', '.join(files)}: no configuration was found", err=True)
 
 
-def _imported_text(files: tuple[str, ...], options: SiteOptions) -> str:
+def import_argument_files(files: tuple[str, ...], options: SiteOptions) -> str:
     """Import configuration files and return the text of the generated scenario.
 
     Raises BadParameter or ScenarioError.
@@ -219,11 +219,11 @@ def _write(found: Site, output: Path | None, limit: int | None) -> None:
     if before:
         text, notes, status = _reimport(found, valid.draft, without_origin(before), output)
     else:
-        text, notes, status = _recorded(text, valid.draft, found.devices), [], "written"
+        text, notes, status = with_import_record(text, valid.draft, found.devices), [], "written"
     if not is_stream(output):
         text = with_origin(text, found.checksums, output.parent, found.options)
     write_output(output, mark + text.encode(_BYTE_ORDER_MARKS.get(mark, "utf-8")), option="-o")
-    if assumptions := list(summarize(_assumptions_in(text), limit=limit)):
+    if assumptions := list(summarize(read_assumptions(text), limit=limit)):
         notes += [f"assumptions (listed at the end of {output}):", *(f"  {line}" for line in assumptions)]
     for line in (*counts, *notes, f"{output}: {status}; next step: mcast predict {shlex.quote(str(output))}"):
         click.echo(line, err=is_stream(output))
@@ -251,7 +251,7 @@ def _reimport(found: Site, drafted: Draft, before: str, output: Path) -> tuple[s
     """
     nodes = [node.name for node in drafted.nodes]
     with_rules = {source_device(rules.host, rules.source, nodes) for rules in found.evidence.rules}
-    update = _update(before, drafted, output, found.devices, with_rules)
+    update = merge_draft(before, drafted, output, found.devices, with_rules)
     if problems := validate_text(update.text, output):
         reason = (
             "this file was left unchanged, because it would have the following errors after the import; "
@@ -259,7 +259,7 @@ def _reimport(found: Site, drafted: Draft, before: str, output: Path) -> tuple[s
         )
         raise _unchanged_error(output, reason, problems)
     notes = list(update.changes)
-    if lines := list(missing_entries(before, _without_linked(drafted, update.text))):
+    if lines := list(missing_entries(before, without_existing_links(drafted, update.text))):
         notes += [f"the following entries are new; add them to {output} manually:", *lines]
     for difference in update.differences:
         click.echo(f"warning: {difference}", err=True)

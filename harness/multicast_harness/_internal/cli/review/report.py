@@ -22,7 +22,7 @@ from multicast_harness._internal.reporting.html.grid import result_of
 from multicast_harness._internal.reporting.html.masking import Mask
 from multicast_harness._internal.reporting.html.report import Run, customer_report, report
 from multicast_harness._internal.reporting.results import load_test_result
-from multicast_harness._internal.workflows.advice import _declared_advice, advice_for
+from multicast_harness._internal.workflows.advice import advice_for, declared_advice
 
 _MERGE = "merge"
 _MAX_IN_MEMORY = 2
@@ -93,7 +93,7 @@ def command(runs: tuple[Path, ...], output: Path | None, reader: str, wants_mask
     found = tuple(_loaded(runs, mask))
     if not found:
         raise click.UsageError(f"no run folders were found in {', '.join(map(str, runs))}")
-    page = _for_customer(found, mask) if reader == "customer" else report(found, mask, _declared_advice)
+    page = _for_customer(found, mask) if reader == "customer" else report(found, mask, declared_advice)
     target.write(page, file, option="-o")
     click.echo(file)
     return ExitCode.PASSED

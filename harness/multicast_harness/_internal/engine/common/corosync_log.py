@@ -95,12 +95,12 @@ class MtuLogged(Event):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _StartAborted(Event):
+class StartAborted(Event):
     """An event for a corosync daemon that aborted because of a race, before it had joined a complete ring."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _DaemonExited(Event):
+class DaemonExited(Event):
     """An event for a daemon, such as corosync-qdevice, that exited while corosync kept running."""
 
     program: str
@@ -109,7 +109,7 @@ class _DaemonExited(Event):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _FencingStarted(Event):
+class FencingStarted(Event):
     """An event for fencing software that has taken effect."""
 
 
@@ -214,9 +214,9 @@ class CorosyncLines:
             self._peers = tuple(map(ip_address, found["addresses"].split()))
         if found := _DAEMON_EXITED.match(line):
             message = self._messages.reason_of(found["program"])
-            return _DaemonExited(program=found["program"], status=int(found["status"]), message=message)
+            return DaemonExited(program=found["program"], status=int(found["status"]), message=message)
         if line == READY:
-            return _FencingStarted()
+            return FencingStarted()
         if found := _QUORUM.match(line):
             votes, expected = int(found["votes"]), int(found["all"])
             return QuorumChanged(quorate=found["quorate"] == "yes", votes=votes, expected_votes=expected)
@@ -256,7 +256,7 @@ class CorosyncLines:
             self._may_race &= len(members) < len(self._ids)
             return RingLogged(ring=found["ring"], members=members)
         if self._may_race and _RACE.search(line):
-            return _StartAborted()
+            return StartAborted()
         if found := messages.NOT_SCHEDULED.search(line) or messages.PAUSE_DETECTED.search(line):
             return PauseLogged(duration_s=int(found["ms"]) / 1000, message=line[found.start() :].strip())
         if found := messages.DATA_MTU.search(line):

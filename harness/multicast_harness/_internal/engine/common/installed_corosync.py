@@ -24,6 +24,8 @@ from multicast_harness._internal.engine.common.corosync_config import node_files
 from multicast_harness._internal.engine.common.corosync_log import (
     FAILED_TO_START,
     CorosyncLines,
+    DaemonExited,
+    FencingStarted,
     LinkLogged,
     MtuLogged,
     PauseLogged,
@@ -31,10 +33,8 @@ from multicast_harness._internal.engine.common.corosync_log import (
     ReloadNoted,
     ReloadRejected,
     RingLogged,
+    StartAborted,
     StartFailed,
-    _DaemonExited,
-    _FencingStarted,
-    _StartAborted,
 )
 from multicast_harness._internal.engine.common.event_records import EventContext, RecordConverter
 from multicast_harness._internal.engine.common.host_programs import (
@@ -209,12 +209,12 @@ def _pause(event: PauseLogged, when: EventContext) -> HostDisturbance:
     )
 
 
-def _aborted(event: _StartAborted, when: EventContext) -> HostDisturbance:
+def _aborted(event: StartAborted, when: EventContext) -> HostDisturbance:
     del event
     return HostDisturbance(at_s=when.at_s, what="aborted", host=when.host)
 
 
-def _daemon_exited(event: _DaemonExited, when: EventContext) -> ToolCrashed:
+def _daemon_exited(event: DaemonExited, when: EventContext) -> ToolCrashed:
     return ToolCrashed(
         at_s=when.at_s,
         tool=when.tool,
@@ -225,7 +225,7 @@ def _daemon_exited(event: _DaemonExited, when: EventContext) -> ToolCrashed:
     )
 
 
-def _fencing_ready(event: _FencingStarted, when: EventContext) -> FencingReady:
+def _fencing_ready(event: FencingStarted, when: EventContext) -> FencingReady:
     del event
     return FencingReady(at_s=when.at_s, tool=when.tool, host=when.host)
 
@@ -266,9 +266,9 @@ LOGGED_RECORDS: Mapping[type[Event], RecordConverter] = {
     ReloadRejected: _reload_rejected,
     ReloadNoted: _reload_note,
     StartFailed: _start_failed,
-    _StartAborted: _aborted,
-    _DaemonExited: _daemon_exited,
-    _FencingStarted: _fencing_ready,
+    StartAborted: _aborted,
+    DaemonExited: _daemon_exited,
+    FencingStarted: _fencing_ready,
 }
 INSTALLED_COROSYNC = InstalledProgram(
     command_lines=_command_lines,

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from multicast_harness._internal.analysis.verdicts.judge import Status, Verdict
-from multicast_harness._internal.analysis.verdicts.model import _assumptions_of
+from multicast_harness._internal.analysis.verdicts.model import result_assumptions
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.runner.program_checks import ALLOW_OPTION
 from multicast_harness._internal.errors import ExitCode, HarnessError
@@ -75,7 +75,7 @@ class Outcome:
     def assumptions(self) -> tuple[Assumption, ...]:
         """Return the assumptions that could affect this result."""
         compared = () if self.other is None else self.other.verdicts
-        return _assumptions_of(self.plan, (*self.verdicts, *compared))
+        return result_assumptions(self.plan, (*self.verdicts, *compared))
 
     @property
     def is_unverified(self) -> bool:

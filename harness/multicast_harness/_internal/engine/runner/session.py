@@ -174,7 +174,7 @@ def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen:
     try:
         with Recorder(folder.records) as recorder, Transcripts(recorder, folder.path, plan) as keeper:
             # The records file exists first, so reports notice this run even if its plan cannot be written.
-            _save_plan_and_scenario(plan, folder)
+            save_plan_and_scenario(plan, folder)
             if plan.programs and request.allow_programs:
                 options = replace(options, programs=scenario_settings(plan))
             watch = RunMonitor(
@@ -201,7 +201,7 @@ def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen:
     return watch.outcome(error), keeper.records
 
 
-def _save_plan_and_scenario(plan: Plan, folder: RunFolder) -> None:
+def save_plan_and_scenario(plan: Plan, folder: RunFolder) -> None:
     """Write the plan and a copy of its scenario file to the run folder. Raises HostError."""
     at = folder.plan
     try:

@@ -32,7 +32,7 @@ from multicast_harness._internal.secrets import redact_lines
 from multicast_harness._internal.site.devices import Device, State, Value
 from multicast_harness._internal.site.switchports import switchports
 
-_MIN_USED = 3
+MIN_USED_LINES = 3
 """The minimum number of lines that a parser must use for the input to count as a configuration.
 
 Input with fewer used lines is a fragment, or command output that resembles a configuration.
@@ -45,7 +45,7 @@ _CONDITIONAL_GAPS = {
 }
 _UNUSED = re.compile(r"\b(?:spare|unused|free|not (?:in use|used)|disabled|reserved|parked)", re.IGNORECASE)
 """Matches a port description that marks the switch port as unused, such as "spare"."""
-_JUNOS_FRAGMENT = "show protocols igmp-snooping (Junos)"
+JUNOS_FRAGMENT = "show protocols igmp-snooping (Junos)"
 """The name of a command output format that also matches part of a complete Junos configuration."""
 _SECTION_NAMES = {
     "linux-ifupdown": "/etc/network/interfaces",
@@ -64,16 +64,17 @@ def with_configuration(reading: ParsedOutput, found: Configuration | None) -> Pa
     The parsed command output is kept. ``ingest.outputs.read.read`` already adds the configurations that it
     recognises, so this function is needed only if the configuration's platform was named explicitly.
     """
-    if found is None or len(_used(found)) < _MIN_USED:
+    if found is None or len(used_lines(found)) < MIN_USED_LINES:
         return reading
-    return _merge(reading, [(found, found.ledger.lines, False)])
+    return merge_configurations(reading, [(found, found.ledger.lines, False)])
 
 
-def _used(found: Configuration) -> list[Line]:
+def used_lines(found: Configuration) -> list[Line]:
+    """Return the lines of a configuration that its parser has used."""
     return [line for line, fate, _ in found.ledger if fate is LineStatus.USED]
 
 
-def _merge(
+def merge_configurations(
     reading: ParsedOutput, found: Iterable[tuple[Configuration, Sequence[Line], bool]]
 ) -> ParsedOutput:
     """Add parsed configurations to parsed command output.
@@ -87,7 +88,7 @@ def _merge(
     ]
     sections = [old for old in reading.sections if not any(_is_replaced(old, new) for new, _, _ in added)]
     unknown = {line.number: line for line in reading.unknown}
-    output = _spanned(sections) - unknown.keys()
+    output = spanned_line_numbers(sections) - unknown.keys()
     settled: set[int] = set()
     gaps: list[Gap] = []
     for section, configuration, lines in added:
@@ -118,7 +119,8 @@ def _merge(
     )
 
 
-def _spanned(sections: Iterable[Section]) -> set[int]:
+def spanned_line_numbers(sections: Iterable[Section]) -> set[int]:
+    """Return the numbers of all lines in some sections."""
     return {number for section in sections for number in range(section.first, section.last + 1)}
 
 
@@ -131,13 +133,13 @@ def _is_replaced(old: Section, new: Section) -> bool:
     """Return whether the configuration section ``new`` supersedes ``old``, which was parsed from overlapping
     lines.
     """
-    return old.name in {_JUNOS_FRAGMENT, new.name} and old.first <= new.last and new.first <= old.last
+    return old.name in {JUNOS_FRAGMENT, new.name} and old.first <= new.last and new.first <= old.last
 
 
 def _section(found: Configuration, lines: Sequence[Line], *, is_fragment: bool) -> Section:
     """Build the ``Section`` for a parsed configuration, using line numbers relative to the whole input."""
     numbers = tuple(line.number for line in lines)
-    used = [numbers[line.number - 1] for line in _used(found)]
+    used = [numbers[line.number - 1] for line in used_lines(found)]
     parsed = _fragment_facts(found) if is_fragment else _device_facts(found)
     return Section(
         name=_SECTION_NAMES.get(found.platform.name, f"configuration ({found.platform.title})"),
@@ -183,7 +185,7 @@ def _shut_interfaces(found: Configuration, lines: Sequence[Line]) -> Iterator[Ga
         and routed.address[:1].isdigit()
         and not ("mode" in routed.lines and routed.description)
     ]
-    used = _used(found)
+    used = used_lines(found)
     heads = {line.text.lower().removeprefix("interface "): line for line in reversed(used)}
     for name in dict.fromkeys(names):
         line = lines[heads.get(name.lower(), used[0]).number - 1]
@@ -284,7 +286,7 @@ class _IgmpPlaces:
     """Finds the configuration line that is most relevant to IGMP in a VLAN."""
 
     def __init__(self, found: Configuration) -> None:
-        self._source, self._used = found.ledger.source, _used(found)
+        self._source, self._used = found.ledger.source, used_lines(found)
         self._of_igmp = [line for line in self._used if "igmp" in line.text]
         self._first_with_word = {word: line for line in reversed(self._used) for word in line.text.split()}
 

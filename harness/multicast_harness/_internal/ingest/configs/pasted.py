@@ -15,11 +15,11 @@ from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, G
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness._internal.ingest.configs.base.platform import Platform
 from multicast_harness._internal.ingest.configs.facts import (
-    _JUNOS_FRAGMENT,
-    _MIN_USED,
-    _merge,
-    _spanned,
-    _used,
+    JUNOS_FRAGMENT,
+    MIN_USED_LINES,
+    merge_configurations,
+    spanned_line_numbers,
+    used_lines,
 )
 from multicast_harness._internal.ingest.configs.linux.file_splitting import split_host_files
 from multicast_harness._internal.ingest.configs.read import Configuration, detect_platform, read_all
@@ -70,10 +70,10 @@ def add_configurations(
     found = []
     taken: set[int] = set()
     for (host, platform, _), file in _host_files(lines, blocks).items():
-        for configuration in filter(_used, parse(_complete(platform, file), reading.source, platform)):
+        for configuration in filter(used_lines, parse(_complete(platform, file), reading.source, platform)):
             found.append((with_host(configuration, host or configuration.device.host), file, False))
             taken.update(line.number for line in file)
-    junos = _spanned(section for section in reading.sections if section.name == _JUNOS_FRAGMENT)
+    junos = spanned_line_numbers(section for section in reading.sections if section.name == JUNOS_FRAGMENT)
     for host, session in _sessions(line for line in rest if line.number not in taken):
         text = _text(session)
         # Next to command output, unknown lines may be further output that resembles a configuration.
@@ -81,10 +81,10 @@ def add_configurations(
         if reading.sections and not has_settings and _SNOOPING.search(text) is None:
             continue
         for configuration in parse(text, reading.source, ""):
-            used = [session[line.number - 1] for line in _used(configuration)]
+            used = [session[line.number - 1] for line in used_lines(configuration)]
             if all(line.number in junos or _is_context(line) for line in used):
                 continue  # Only the output parser accepts VLAN names whose numbers are not in the text.
-            is_enough = len(used) >= _MIN_USED and (has_settings or not reading.sections)
+            is_enough = len(used) >= MIN_USED_LINES and (has_settings or not reading.sections)
             is_whole = is_enough and (has_settings or bool(configuration.device.ports))
             if configuration.platform.profile and (is_enough or _SNOOPING.search(_text(used))):
                 device = configuration.device
@@ -92,7 +92,7 @@ def add_configurations(
                 if _omits_snooping_settings(session, used):
                     device.snooping = replace(device.snooping, state=State.UNKNOWN)
                 found.append((replace(configuration, device=device), session, not is_whole))
-    return _merge(reading, found)
+    return merge_configurations(reading, found)
 
 
 def with_host(found: Configuration, host: str) -> Configuration:
@@ -139,8 +139,8 @@ def _is_context(line: Line) -> bool:
 
 def _output_lines(reading: ParsedOutput) -> set[int]:
     """Return the line numbers that were parsed as command output."""
-    outputs = (section for section in reading.sections if section.name != _JUNOS_FRAGMENT)
-    return _spanned(outputs) - {line.number for line in reading.unknown}
+    outputs = (section for section in reading.sections if section.name != JUNOS_FRAGMENT)
+    return spanned_line_numbers(outputs) - {line.number for line in reading.unknown}
 
 
 def _text(lines: Iterable[Line]) -> str:

@@ -46,7 +46,7 @@ def subnet_of(found: Sequence[Configuration], vlan: int | None, nodes: Iterable[
     matching = [address for address in in_vlan if any(is_in_subnet(node, address) for node in known)]
     chosen = next(iter(matching if known else in_vlan), "")
     if not chosen and (address := next(iter(known), "") or next(_queriers(found, vlan), "")):
-        written = (own for configuration in found for own in _written(configuration.device))
+        written = (own for configuration in found for own in configured_addresses(configuration.device))
         chosen = next((own for own in written if is_in_subnet(address, own)), f"{address}/{_DEFAULT_PREFIX}")
     if not chosen:
         return ""
@@ -83,7 +83,9 @@ def with_addresses(
         return tuple(nodes)
     taken = {node.address for node in nodes}
     taken.update(
-        written.partition("/")[0] for configuration in found for written in _written(configuration.device)
+        written.partition("/")[0]
+        for configuration in found
+        for written in configured_addresses(configuration.device)
     )
     taken.update(_queriers(found, vlan))
     free = (address for address in _hosts(IPv4Network(subnet)) if address not in taken)
@@ -122,7 +124,8 @@ def _checked(address: str, found: Sequence[Configuration]) -> str:
     raise ScenarioError((Problem(file=Path(file), line=line, column=column, message=message),))
 
 
-def _written(device: Device) -> Iterator[str]:
+def configured_addresses(device: Device) -> Iterator[str]:
+    """Yield the valid addresses of a device's routed interfaces, management ports and bridges."""
     interfaces = (*device.routed.values(), *device.management.values())
     of_routed = (address for interface in interfaces for address in interface.addresses)
     for address in (*of_routed, *(bridge.address for bridge in device.bridges.values())):

@@ -19,7 +19,7 @@ from multicast_harness._internal.site.host_settings.defaults import USUAL_MIIMON
 from multicast_harness._internal.site.host_settings.tool_doubts import ignored_options
 from multicast_harness._internal.site.port_selection import PortLink, pair_cards, physical_links
 
-_MODES = {
+BOND_MODES = {
     "active-backup": "active-backup",
     "balance-alb": "balance-alb",
     "balance-rr": "balance-xor",
@@ -32,7 +32,7 @@ _MODES = {
     "static": "balance-xor",
 }
 """Maps Linux, Open vSwitch and switch bonding modes to the closest mode that scenarios support."""
-_HASHING_MODES = frozenset({"802.3ad", "balance-xor"})
+HASHING_MODES = frozenset({"802.3ad", "balance-xor"})
 BOND_LACP = {"802.3ad": "active", "balance-xor": "off"}
 """The LACP mode of each bonding mode that needs a LAG on the switch."""
 _MAX_BOND_MEMBERS = 8
@@ -41,7 +41,7 @@ _MAX_BOND_MEMBERS = 8
 
 def kernel_mode(bond: Port) -> str:
     """Return the bonding mode that stands for that of a host's bond, or "" if the mode is unknown."""
-    return _MODES.get(bond_mode(bond), "")
+    return BOND_MODES.get(bond_mode(bond), "")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -77,7 +77,7 @@ def bond(
     cables = physical_links(places)
     count = min(len(members) or len(cables), _MAX_BOND_MEMBERS)
     bundling = bond_mode(own) if own is not None else _switch_lag_mode(cables) if way is None else ""
-    mode = _MODES.get(bundling)
+    mode = BOND_MODES.get(bundling)
     if mode is None or count < (1 if members and mode == "802.3ad" else 2):
         return None
     paired = pair_cards(members, cables)[:count] if members else cables[:count]
@@ -89,7 +89,7 @@ def bond(
     ports = _ends(paired, guesses)
     ends = tuple(switch for switch, _ in ports)
     remarks = [] if own is None else list(_lag_mismatches(f"{own.name} on {name}", mode, cables))
-    as_one = tuple(sorted(set(ends))) if mode in _HASHING_MODES and len(set(ends)) > 1 else ()
+    as_one = tuple(sorted(set(ends))) if mode in HASHING_MODES and len(set(ends)) > 1 else ()
     return DraftBond(
         mode=mode,
         settings=dict(_settings(way, mode, members)),
@@ -134,13 +134,13 @@ def _settings(way: Uplink | None, mode: str, members: Sequence[str]) -> Iterator
     if mode == "802.3ad" and found.get("lacp_rate") == "fast":
         yield "lacp_rate", "fast"
     policy = str(found.get("xmit_hash_policy", "")).replace("encap", "layer")
-    if mode in _HASHING_MODES and policy in {HashPolicy.LAYER2_3.value, HashPolicy.LAYER3_4.value}:
+    if mode in HASHING_MODES and policy in {HashPolicy.LAYER2_3.value, HashPolicy.LAYER3_4.value}:
         yield "xmit_hash_policy", policy
-    if mode not in _HASHING_MODES and found.get("primary") in members:
+    if mode not in HASHING_MODES and found.get("primary") in members:
         yield "primary", f"eno{members.index(str(found['primary'])) + 1}"
         if "primary_reselect" in found:
             yield "primary_reselect", found["primary_reselect"]
-    if mode not in _HASHING_MODES and "resend_igmp" in found:
+    if mode not in HASHING_MODES and "resend_igmp" in found:
         yield "resend_igmp", found["resend_igmp"]
     has_ignored_monitor = "arp_interval" in way.bond.settings and "arp_interval" not in found
     yield from _link_monitor(found, mode, is_specified="miimon" in way.bond.settings or has_ignored_monitor)
@@ -176,11 +176,11 @@ def _lag_mismatches(called: str, mode: str, cables: Sequence[PortLink[Candidate]
         if port is None and lag is None:
             continue
         where = f"{(port or lag or Port(name='')).name} on {switch}"
-        if lag is None and mode in _HASHING_MODES:
+        if lag is None and mode in HASHING_MODES:
             yield f"{called} uses {mode} mode, which requires a LAG, but {where} is not in a LAG"
-        elif lag is not None and mode not in _HASHING_MODES:
+        elif lag is not None and mode not in HASHING_MODES:
             yield f"{called} uses {mode} mode, but {where} is in {lag.name}, so half the frames may be lost"
-        elif lag is not None and lag.bundling and _MODES.get(lag.bundling) != mode:
+        elif lag is not None and lag.bundling and BOND_MODES.get(lag.bundling) != mode:
             yield f"{called} uses {mode} mode, but {lag.name} on {switch} uses {lag.bundling} mode"
 
 
@@ -197,4 +197,4 @@ def is_bond_port(place: Candidate, way: Uplink | None) -> bool:
     if own is None:
         return False
     named = any(contains_name(place.said, name) for name in (own.name, *own.members))
-    return named or (place.lag is not None and _MODES.get(own.bundling) in _HASHING_MODES)
+    return named or (place.lag is not None and BOND_MODES.get(own.bundling) in HASHING_MODES)

@@ -18,10 +18,10 @@ from multicast_harness._internal.ingest.draft.attachment_points import (
     attachment_points,
     port_request,
 )
-from multicast_harness._internal.ingest.draft.bonds import _HASHING_MODES, _MODES
+from multicast_harness._internal.ingest.draft.bonds import BOND_MODES, HASHING_MODES
 from multicast_harness._internal.ingest.draft.cluster_networks import ClusterNetwork
 from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink
-from multicast_harness._internal.ingest.draft.model import DraftNode, _Cabling
+from multicast_harness._internal.ingest.draft.model import DraftCabling, DraftNode
 from multicast_harness._internal.ingest.draft.nodes import NodeIdentity, attach_nodes, node_name
 from multicast_harness._internal.ingest.draft.reimport.earlier_cabling import carried_over
 from multicast_harness._internal.ingest.draft.vlan import vlan_by_address
@@ -57,7 +57,7 @@ class PortAssigner:
         named: Iterable[NodeIdentity],
         hosts: Sequence[Configuration],
         cabling: Cabling,
-        earlier: _Cabling,
+        earlier: DraftCabling,
     ) -> None:
         self._networks, self._hosts, self._index = networks, hosts, cabling.index
         self._cabling, self._earlier = cabling, earlier
@@ -216,7 +216,7 @@ class PortAssigner:
         if shares_bridge:
             return interface, True
         switches = tuple(
-            base.on if base.bond.get("mode") in _HASHING_MODES else switch for switch, _ in base.ends
+            base.on if base.bond.get("mode") in HASHING_MODES else switch for switch, _ in base.ends
         )
         bond = {**base.bond, "on": switches} if base.bond else {}
         return replace(interface, port="", bond=bond, tagged=False), False
@@ -253,7 +253,7 @@ def most_used_switch(interfaces: Iterable[DraftNode]) -> str:
 
 def _needs_lag(bond: Port | None) -> bool:
     """Return whether a host's bond needs a LAG on the switch."""
-    return bond is not None and _MODES.get(bond.bundling) in _HASHING_MODES
+    return bond is not None and BOND_MODES.get(bond.bundling) in HASHING_MODES
 
 
 def _is_only_lag(way: Uplink | None, places: Sequence[AttachmentPoint]) -> bool:

@@ -136,7 +136,7 @@ class DraftLink:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _NodeCable:
+class NodeCable:
     """A physical link from a node to a switch port.
 
     ``interface`` is text from the input that may contain the name of the node's interface.
@@ -149,7 +149,7 @@ class _NodeCable:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _Cabling:
+class DraftCabling:
     """The nodes and physical connections of a draft, kept for drafting the same network after a configuration
     change.
 
@@ -159,7 +159,7 @@ class _Cabling:
     """
 
     nodes: tuple[tuple[str, str], ...] = ()
-    node_cables: Mapping[str, tuple[_NodeCable, ...]] = field(default_factory=dict)
+    node_cables: Mapping[str, tuple[NodeCable, ...]] = field(default_factory=dict)
     tags: Mapping[str, bool] = field(default_factory=dict)
     guesses: Mapping[str, str] = field(default_factory=dict)
     switch_cables: tuple[DraftLink, ...] = ()
@@ -167,7 +167,7 @@ class _Cabling:
     vlans: Mapping[str, int | None] = field(default_factory=dict)
     """The VLAN of each further link, by the name of its interface."""
 
-    def with_first_nic(self, nic: str) -> _Cabling:
+    def with_first_nic(self, nic: str) -> DraftCabling:
         """Return the same connections for a cluster whose lowest link number has changed."""
         cables = dict(self.node_cables)
         for name in self.tags.keys() | self.guesses.keys():
@@ -213,7 +213,7 @@ class Draft:
     """Whether the timeline disconnects the active link of each bond that spans several switches."""
     untested_links: frozenset[tuple[str, str]] = frozenset()
     """The active links that the timeline leaves out, because they are already disconnected."""
-    cabling: _Cabling = field(default_factory=_Cabling, compare=False)
+    cabling: DraftCabling = field(default_factory=DraftCabling, compare=False)
     outline: Draft | None = field(default=None, compare=False)
     """A simplified version of the draft, with no port names and with each host bridge untagged in a single
     VLAN.

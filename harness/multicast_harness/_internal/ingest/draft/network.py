@@ -34,7 +34,7 @@ from multicast_harness._internal.ingest.draft.evidence import Evidence
 from multicast_harness._internal.ingest.draft.extra_interfaces import PlacedNetwork, PortAssigner
 from multicast_harness._internal.ingest.draft.fencing import guess_fencing
 from multicast_harness._internal.ingest.draft.firewall.node_rules import (
-    _forward_rules,
+    bridge_filter_rules,
     firewall_assumptions,
     with_firewalls,
 )
@@ -58,11 +58,11 @@ from multicast_harness._internal.ingest.draft.hosts.vlan_bridges import (
 from multicast_harness._internal.ingest.draft.links import outline_links, trunk_remarks
 from multicast_harness._internal.ingest.draft.model import (
     Draft,
+    DraftCabling,
     DraftLink,
     DraftNode,
     DraftSwitch,
     ScenarioValue,
-    _Cabling,
 )
 from multicast_harness._internal.ingest.draft.nodes import (
     NodeIdentity,
@@ -113,7 +113,7 @@ def draft(  # noqa: PLR0913  the first six parameters are released
     evidence: Evidence | None = None,
     also: Iterable[int] = (),
     *,
-    cabling: _Cabling | None = None,
+    cabling: DraftCabling | None = None,
     hosts: Sequence[DraftNode] = (),
     ports: Iterable[tuple[str, str]] = (),
     complete: bool = False,
@@ -133,7 +133,7 @@ def draft(  # noqa: PLR0913  the first six parameters are released
     """
     if cluster is None or not cluster.nodes:  # every host then becomes a node
         found = with_unique_names(found)
-    placement = _Placement(found, cluster, vlan, evidence or Evidence(), cabling or _Cabling(), only_link)
+    placement = _Placement(found, cluster, vlan, evidence or Evidence(), cabling or DraftCabling(), only_link)
     others = placement.others
     attached = (*others.interfaces, *hosts)
     site = placement.site(attached, ports)
@@ -196,7 +196,7 @@ class _Placement:
         cluster: ClusterConfig | None,
         vlan: int | None,
         evidence: Evidence,
-        earlier: _Cabling,
+        earlier: DraftCabling,
         only_link: int | None,
     ) -> None:
         self._found, self._evidence = found, evidence
@@ -304,7 +304,7 @@ class _Placement:
             if port and switch in peers:
                 peers[switch].setdefault(index.group(switch, port).name, peer)
         matched = tuple(match_unknown_lags(index, (*self._nodes, *self.others.interfaces), joined))
-        forward = _forward_rules(self._nodes, self._evidence.rules)
+        forward = bridge_filter_rules(self._nodes, self._evidence.rules)
         siblings = [
             bridge.with_firewall(forward.get(node.name, {}), has_node=False)
             for node in self._nodes
@@ -382,11 +382,11 @@ class _Placement:
             is_guess = assumption.kind is AssumptionKind.GUESS
             yield assumption.with_topic(AssumptionTopic.TOPOLOGY if is_guess else None)
 
-    def cabling(self, site: DraftProgress) -> _Cabling:
+    def cabling(self, site: DraftProgress) -> DraftCabling:
         """Return the draft's physical connections, for reuse when the network is drafted again after a
         configuration change.
         """
-        return _Cabling(
+        return DraftCabling(
             nodes=tuple(self._named),
             node_cables={n.name: tuple(node_cables(self._spots[n.name], n.ends)) for n in site.nodes}
             | {

@@ -20,7 +20,7 @@ from multicast_harness._internal.ingest.draft.attachment_points import (
     vlan_mismatch_warning,
     with_tags,
 )
-from multicast_harness._internal.ingest.draft.bonds import _HASHING_MODES, bond, is_bond_port
+from multicast_harness._internal.ingest.draft.bonds import HASHING_MODES, bond, is_bond_port
 from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink, is_in_subnet, possible_host_names
 from multicast_harness._internal.ingest.draft.model import DraftNode, ScenarioValue
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
@@ -174,7 +174,7 @@ def _on_ports(
     The tagging follows the host configuration. Without a host configuration, the tagging is assumed to match
     the switch port.
     """
-    if node.bond.get("mode") in _HASHING_MODES and not all(port for _, port in ends):
+    if node.bond.get("mode") in HASHING_MODES and not all(port for _, port in ends):
         ends = [(node.on, "")] * len(ends)
     ports = [index.group(*end) for end in ends if end[1]]
     if vlan is None:

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.extra_interfaces import PlacedNetwork
-from multicast_harness._internal.ingest.draft.firewall.node_rules import _with_interface
+from multicast_harness._internal.ingest.draft.firewall.node_rules import with_interface
 from multicast_harness._internal.ingest.draft.guesses import node_guesses
 from multicast_harness._internal.ingest.draft.hosts.assumptions import host_assumptions
 from multicast_harness._internal.ingest.draft.hosts.path import HostPath
@@ -111,7 +111,7 @@ class OtherNetworks:
     def _with_rules_renamed(self, node: DraftNode) -> DraftNode:
         for network in (placed.network for placed in self.placed):
             if (way := network.uplinks.get(node.name)) is not None:
-                node = _with_interface(node, way.interface, network.nic)
+                node = with_interface(node, way.interface, network.nic)
         return node
 
     def as_only_network(self, draft: Draft, interfaces: Mapping[str, Sequence[DraftNode]]) -> Draft:

@@ -21,7 +21,7 @@ from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import expa
 
 _READERS = (neighbour_tables, neighbour_columns, neighbour_details, rule_texts)
 _ANY = re.compile("|".join(f"(?:{reader.BEGINS.pattern})" for reader in _READERS), re.MULTILINE)
-_LEGEND = re.compile(
+LEGEND = re.compile(
     r"^\s*(?:Capability codes:|\([A-Z]\) [A-Z]\w+.*\([A-Z]\) |[A-Za-z] - [A-Z][\w -]+,"
     r"|-{20,}$|LLDP (?:neighbors:|Remote Devices? Information)|Last table change time|Number of table \S+ +:"
     r"|Total (?:cdp )?(?:entries|neighbors) displayed)",
@@ -52,7 +52,7 @@ def outputs(lines: Sequence[Line], source: str, command: str = "") -> Outputs:
     used: set[int] = set()
     theirs: set[int] = set()
     if any(_ANY.match(line.text) for line in lines):
-        for part, reading in _readings(lines, source, command):
+        for part, reading in parse_outputs(lines, source, command):
             evidence.neighbours.extend(reading.neighbours)
             evidence.rules.extend(reading.rules)
             used |= reading.used
@@ -62,7 +62,7 @@ def outputs(lines: Sequence[Line], source: str, command: str = "") -> Outputs:
             definitions = expanded_definitions(lines, theirs)
             used |= definitions
             theirs |= definitions
-        theirs.update(line.number for line in lines if _LEGEND.match(line.text))
+        theirs.update(line.number for line in lines if LEGEND.match(line.text))
     return Outputs(evidence=evidence, used=frozenset(used), lines=frozenset(theirs))
 
 
@@ -76,7 +76,7 @@ def stated_cabling(lines: Sequence[Line], source: str) -> Evidence | None:
     return found
 
 
-def _readings(
+def parse_outputs(
     lines: Sequence[Line], source: str, command: str = ""
 ) -> Iterator[tuple[Sequence[Line], ParsedOutput]]:
     """Yield the lines of each neighbour table or firewall listing, together with the parsed result."""

@@ -15,11 +15,11 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode, 
 from multicast_harness._internal.errors import Problem, ScenarioError
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.addresses import _written
+from multicast_harness._internal.ingest.draft.addresses import configured_addresses
 from multicast_harness._internal.ingest.draft.hosts.uplinks import is_in_subnet
 from multicast_harness._internal.ingest.draft.model import Draft, DraftNode, DraftSwitch
 from multicast_harness._internal.ingest.draft.reimport.yaml_edit import KeyPath
-from multicast_harness._internal.ingest.draft.text import _flow, failover_links
+from multicast_harness._internal.ingest.draft.text import failover_links, format_flow
 from multicast_harness._internal.site.names import base_name, to_scenario_name
 
 _MAX_ASSUMPTIONS = 1000
@@ -114,7 +114,11 @@ def remove_invalid_values(
             draft = replace(draft, untested_links=draft.untested_links.union(rejected))
         repaired, value = _remove(draft, path)
         if repaired != draft:
-            text = "" if {"firewall", "forward_firewall"} & set(path) else _cut(f"{path[-1]}: {_flow(value)}")
+            text = (
+                ""
+                if {"firewall", "forward_firewall"} & set(path)
+                else _cut(f"{path[-1]}: {format_flow(value)}")
+            )
             file, line = locate(draft, path, configurations, text.partition(": ")[2])
             setting = ".".join(map(str, path[2:] if path[1] != "links" else path[1:]))
             reason = f"{setting} was left out of the scenario: {message}"
@@ -210,7 +214,7 @@ def locate(
     if path[:2] == ("network", "links") and name:
         name = draft.links[int(name)].between[0]
     if path == ("network", "subnet"):
-        written = [address for item in configurations for address in _written(item.device)]
+        written = [address for item in configurations for address in configured_addresses(item.device)]
         written += [node.address for node in draft.nodes]
         hosts = (address.partition("/")[0] for address in written)
         text = next((host for host in hosts if is_in_subnet(host, draft.subnet)), text)

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 
 from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.ingest.draft.bonds import _HASHING_MODES
+from multicast_harness._internal.ingest.draft.bonds import HASHING_MODES
 from multicast_harness._internal.ingest.draft.model import (
     Draft,
     DraftLink,
@@ -34,7 +34,7 @@ _FAILOVER_AT = "300s"
 _OTHER_FAILOVERS_AT = "570s"
 _SPEED = 100
 _BRIDGE = "linux-bridge"
-_OF_HOSTS = frozenset({_BRIDGE, "ovs"})
+HOST_BRIDGE_PROFILES = frozenset({_BRIDGE, "ovs"})
 _SPEED_OF_BRIDGES = 30
 """The maximum speed-up factor for a draft scenario that contains Linux bridges.
 
@@ -42,7 +42,9 @@ The limit exists because the kernel bridge does not support query intervals shor
 """
 _UNPRINTABLE = re.compile("[^\t\x20-\x7e\xa0-\u2027\u202a-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 """Matches the characters that YAML rejects or treats as line breaks."""
-_ASSUMPTIONS = "assumptions:  # input that this scenario does not represent; delete an entry to accept it"
+ASSUMPTIONS_HEADING = (
+    "assumptions:  # input that this scenario does not represent; delete an entry to accept it"
+)
 
 
 def scenario_text(draft: Draft, read: Iterable[str], *, max_speed: int = _SPEED) -> str:
@@ -50,15 +52,15 @@ def scenario_text(draft: Draft, read: Iterable[str], *, max_speed: int = _SPEED)
 
     The lines in ``read`` describe the imported files and are written as comments at the top.
     """
-    return _joined((*(f"# {line}" for line in read), *_lines(draft, max_speed), ""))
+    return join_lines((*(f"# {line}" for line in read), *_lines(draft, max_speed), ""))
 
 
 def network_text(draft: Draft) -> str:
     """Return the YAML text of a draft's ``network`` section."""
-    return _joined(_network(draft))
+    return join_lines(_network(draft))
 
 
-def _joined(lines: Iterable[str]) -> str:
+def join_lines(lines: Iterable[str]) -> str:
     """Join lines, replacing unprintable characters so that imported text cannot escape from a
     YAML comment.
     """
@@ -67,10 +69,14 @@ def _joined(lines: Iterable[str]) -> str:
 
 def _lines(draft: Draft, max_speed: int) -> Iterator[str]:
     remote = {nic.on for router in draft.routers for nic in router.nics}
-    physical = [s for s in draft.switches if s.settings["profile"] not in _OF_HOSTS and s.name not in remote]
+    physical = [
+        s
+        for s in draft.switches
+        if s.settings["profile"] not in HOST_BRIDGE_PROFILES and s.name not in remote
+    ]
     names = join_names([switch.name for switch in physical or draft.switches])
     where = f"in VLAN {draft.vlan} on {names}" if draft.vlan is not None else f"on {names}"
-    yield f"scenario: {_flow(f'The cluster {where}')}"
+    yield f"scenario: {format_flow(f'The cluster {where}')}"
     yield "source: imported from device configurations"
     if draft.vlan is not None:
         yield f"# The cluster VLAN is {draft.vlan} ({draft.why_vlan}). Use --vlan to select a different VLAN."
@@ -81,12 +87,13 @@ def _lines(draft: Draft, max_speed: int) -> Iterator[str]:
     yield from _network(draft)
     yield from _traffic(draft)
     if draft.assumptions:
-        yield from _assumption_lines(assumption.as_data() for assumption in draft.assumptions)
+        yield from assumption_lines(assumption.as_data() for assumption in draft.assumptions)
 
 
-def _assumption_lines(entries: Iterable[ScenarioValue]) -> Iterator[str]:
-    yield _ASSUMPTIONS
-    yield from (f"  - {_flow(entry)}" for entry in entries)
+def assumption_lines(entries: Iterable[ScenarioValue]) -> Iterator[str]:
+    """Yield the lines of a scenario's ``assumptions`` section."""
+    yield ASSUMPTIONS_HEADING
+    yield from (f"  - {format_flow(entry)}" for entry in entries)
 
 
 def _network(draft: Draft) -> Iterator[str]:
@@ -102,7 +109,7 @@ def _network(draft: Draft) -> Iterator[str]:
     if draft.routers:
         yield "  routers:  # placeholders for routes that the input does not show"
         for router in draft.routers:
-            yield f"    {_key(router.name)}:"
+            yield f"    {format_key(router.name)}:"
             yield "      querier: off"
             yield from _nic_lines(router)
     yield from _links(draft.links)
@@ -114,27 +121,28 @@ SWITCHES = "  switches:  # imported from the configurations; updated when you ru
 
 def switch_lines(switch: DraftSwitch) -> Iterator[str]:
     """Yield the YAML lines for one switch in the ``switches`` section. Any bond is written last."""
-    yield f"    {_key(switch.name)}:  # {switch.title}"
+    yield f"    {format_key(switch.name)}:  # {switch.title}"
     for key, value in switch.settings.items():
-        yield from _setting_lines(key, value)
+        yield from setting_lines(key, value)
     if switch.bond:
-        yield f"      bond: {_flow(switch.bond)}  # {switch.why or _GUESSED_BOND}"
+        yield f"      bond: {format_flow(switch.bond)}  # {switch.why or _GUESSED_BOND}"
 
 
-def _setting_lines(key: str, value: ScenarioValue) -> Iterator[str]:
+def setting_lines(key: str, value: ScenarioValue) -> Iterator[str]:
+    """Yield the lines of one switch setting."""
     if key == "forward_firewall" and isinstance(value, Mapping):
         yield f"      {key}:"
         for name, item in value.items():
             is_text = isinstance(item, str) and item.endswith("\n")
-            yield f"        {name}: {'|' if is_text else _flow(item)}"
+            yield f"        {name}: {'|' if is_text else format_flow(item)}"
             yield from (f"          {line}" for line in str(item).splitlines() if is_text)
         return
     if key == "stp":
-        yield from _wrapped(f"      {key}: {_flow(value)}")
+        yield from _wrapped(f"      {key}: {format_flow(value)}")
         return
     is_short = key == "vlans" and isinstance(value, Mapping) and (len(value) == 1 or not any(value.values()))
     if not isinstance(value, Mapping) or key not in _TABLES or is_short:
-        yield f"      {key}: {_flow(value)}"
+        yield f"      {key}: {format_flow(value)}"
     else:
         yield f"      {key}:"
         yield from (line for name, entry in value.items() for line in _table_lines(name, entry))
@@ -143,10 +151,10 @@ def _setting_lines(key: str, value: ScenarioValue) -> Iterator[str]:
 def _table_lines(name: str, entry: ScenarioValue) -> Iterator[str]:
     """Yield a VLAN or a port in flow style, or an ACL with one line for each of its entries."""
     if isinstance(entry, tuple) and entry:
-        yield f"        {_key(name)}:"
-        yield from (f"          - {_flow(item)}" for item in entry)
+        yield f"        {format_key(name)}:"
+        yield from (f"          - {format_flow(item)}" for item in entry)
     else:
-        yield from _wrapped(f"        {_key(name)}: {_flow(entry)}")
+        yield from _wrapped(f"        {format_key(name)}: {format_flow(entry)}")
 
 
 def _wrapped(line: str) -> Iterator[str]:
@@ -183,11 +191,11 @@ def node_lines(node: DraftNode) -> Iterator[str]:
     settings = node_data(node)
     why = f"  # {node.why}" if node.why else ""
     if not node.firewall and not node.nics:
-        yield f"    {_key(node.name)}: {_flow(settings)}{why}"
+        yield f"    {format_key(node.name)}: {format_flow(settings)}{why}"
         return
-    yield f"    {_key(node.name)}:{'' if node.nics else why}"
+    yield f"    {format_key(node.name)}:{'' if node.nics else why}"
     for key, value in settings.items():
-        yield from _nic_lines(node) if key == "nics" else (f"      {key}: {_flow(value)}",)
+        yield from _nic_lines(node) if key == "nics" else (f"      {key}: {format_flow(value)}",)
     if node.firewall:
         yield "      firewall:"
     for tool, rules in node.firewall.items():
@@ -198,19 +206,20 @@ def node_lines(node: DraftNode) -> Iterator[str]:
 def _nic_lines(host: DraftNode) -> Iterator[str]:
     yield "      nics:"
     for nic in host.interfaces:
-        yield f"        {nic.nic}: {_flow(_interface_data(nic))}" + (f"  # {nic.why}" if nic.why else "")
+        yield f"        {nic.nic}: {format_flow(interface_data(nic))}" + (f"  # {nic.why}" if nic.why else "")
 
 
 def node_data(node: DraftNode) -> dict[str, ScenarioValue]:
     """Return the entry of a node in the ``nodes`` section, without its firewall."""
     if not node.nics:
-        return {**_interface_data(node), **node.kernel}
-    settings: dict[str, ScenarioValue] = {"nics": {nic.nic: _interface_data(nic) for nic in node.interfaces}}
+        return {**interface_data(node), **node.kernel}
+    settings: dict[str, ScenarioValue] = {"nics": {nic.nic: interface_data(nic) for nic in node.interfaces}}
     settings.update(node.kernel)
     return settings | ({"default_route": node.default_nic} if node.default_nic else {})
 
 
-def _interface_data(node: DraftNode) -> dict[str, ScenarioValue]:
+def interface_data(node: DraftNode) -> dict[str, ScenarioValue]:
+    """Return the scenario settings of a node's interface."""
     settings: dict[str, ScenarioValue] = (
         {"bond": node.bond} if node.bond else {"on": _end(node.on, node.port)}
     )
@@ -240,14 +249,15 @@ def _links(links: tuple[DraftLink, ...]) -> Iterator[str]:
 
 def link_line(link: DraftLink) -> str:
     """Return the YAML line for one link in the ``links`` section."""
-    return f"    - {_flow(_link_data(link))}" + (f"  # {link.why}" if link.why else "")
+    return f"    - {format_flow(link_data(link))}" + (f"  # {link.why}" if link.why else "")
 
 
 def _end(switch: str, port: str, vlan: int | None = None) -> str:
     return f"{switch}:{port}" if port else switch if vlan is None else f"{switch}.{vlan}"
 
 
-def _link_data(link: DraftLink) -> ScenarioValue:
+def link_data(link: DraftLink) -> ScenarioValue:
+    """Return a link as an item of the scenario's ``links``."""
     if any(link.ports):
         return tuple(_end(switch, port, link.vlan) for switch, port in link.ends)
     settings = {"vlan": link.vlan, "vlans": link.vlans, "mtu": link.mtu}
@@ -265,7 +275,7 @@ def _traffic(draft: Draft) -> Iterator[str]:
         yield from _stream_expectations(len(links))
         return
     yield "  ring:"
-    yield f"    corosync: {_flow(tuple(node.name for node in draft.nodes)) if draft.servers else 'all'}"
+    yield f"    corosync: {format_flow(tuple(node.name for node in draft.nodes)) if draft.servers else 'all'}"
     if _has_ipv6_nodes(draft):
         yield "    version: 4  # the IPv6 addresses and filters are not imported"
     if draft.needs_system_tool:
@@ -273,10 +283,10 @@ def _traffic(draft: Draft) -> Iterator[str]:
     if draft.message_size is not None:
         yield f"    size: {draft.message_size}  # messages that fill a packet test the MTUs on the path"
     if draft.fencing == "proxmox" and draft.armed_nodes is not None:
-        section = _flow({"policy": draft.fencing, "nodes": draft.armed_nodes or "none"})
+        section = format_flow({"policy": draft.fencing, "nodes": draft.armed_nodes or "none"})
         yield f"    fencing: {section}  # the HA services of the other nodes were idle"
     elif draft.specified_fencing:
-        yield f"    fencing: {_flow(draft.specified_fencing)}"
+        yield f"    fencing: {format_flow(draft.specified_fencing)}"
     elif draft.fencing:
         yield f"    fencing: {draft.fencing}  # guessed; the policies are proxmox, pacemaker and sbd"
     if named := list(_links_by_name(draft)):
@@ -330,7 +340,7 @@ def failover_links(draft: Draft) -> list[tuple[str, str]]:
         name, bond, ends = device.name, device.bond, [switch for switch, _ in device.ends]
         if isinstance(device, DraftNode) and device.default_nic:
             name = f"{name}.{device.nic}"
-        if len(set(ends)) > 1 and bond["mode"] not in _HASHING_MODES:
+        if len(set(ends)) > 1 and bond["mode"] not in HASHING_MODES:
             carries = ends[int(str(bond.get("primary", "eno1")).removeprefix("eno")) - 1]
             if ends.count(carries) == 1 and (name, carries) not in draft.untested_links:
                 links.append((name, carries))
@@ -347,20 +357,20 @@ def _timeline(links: Sequence[tuple[str, str]]) -> Iterator[str]:
         return
     yield "timeline:"
     why = "the bond should fail over to its other link"
-    yield f"  - {{at: {_FAILOVER_AT}, link_down: {_flow(links[0])}}}  # {why}"
+    yield f"  - {{at: {_FAILOVER_AT}, link_down: {format_flow(links[0])}}}  # {why}"
     for link in links[1:]:
-        yield f"  - {{at: {_OTHER_FAILOVERS_AT}, link_down: {_flow(link)}}}"
+        yield f"  - {{at: {_OTHER_FAILOVERS_AT}, link_down: {format_flow(link)}}}"
 
 
-def _key(name: str) -> str:
+def format_key(name: str) -> str:
     """Format a name as a YAML mapping key.
 
     ``on`` is not quoted because YAML 1.2 reads it as a string, and VLAN numbers are not quoted either.
     """
-    return name if name == "on" or _WHOLE_NUMBER.fullmatch(name) else _flow(name)
+    return name if name == "on" or _WHOLE_NUMBER.fullmatch(name) else format_flow(name)
 
 
-def _flow(value: ScenarioValue | None) -> str:
+def format_flow(value: ScenarioValue | None) -> str:
     """Format a value as single-line YAML, quoting strings that YAML would otherwise misread."""
     if value is None:
         return "null"
@@ -377,5 +387,5 @@ def _flow(value: ScenarioValue | None) -> str:
         )
         return value if is_plain else _UNPRINTABLE.sub("?", json.dumps(value, ensure_ascii=False))
     if isinstance(value, Mapping):
-        return "{" + ", ".join(f"{_key(key)}: {_flow(item)}" for key, item in value.items()) + "}"
-    return "[" + ", ".join(map(_flow, value)) + "]"
+        return "{" + ", ".join(f"{format_key(key)}: {format_flow(item)}" for key, item in value.items()) + "}"
+    return "[" + ", ".join(map(format_flow, value)) + "]"

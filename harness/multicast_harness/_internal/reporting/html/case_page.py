@@ -22,7 +22,7 @@ from multicast_harness._internal.reporting.html.picture import (
 )
 from multicast_harness._internal.reporting.html.templating import render_template, with_code
 from multicast_harness._internal.reporting.timeline.sentences import as_sentence, without_internal_notes
-from multicast_harness._internal.reporting.timeline.summary import _by_number, format_names
+from multicast_harness._internal.reporting.timeline.summary import format_names, natural_sort_key
 
 _INCIDENT_GAP_S = 600.0
 """Fault events that are further apart than this belong to different incidents."""
@@ -144,7 +144,7 @@ def _sections(report: CaseReport, axis: Axis) -> list[Section]:
                 marks[host].append(axis.mark(number, event.severity, event.time_s))
     tracks = tuple(
         Track(lane=host, title=host or "log", kind="node", bands=(), marks=tuple(marks[host]))
-        for host in sorted(marks, key=_by_number)
+        for host in sorted(marks, key=natural_sort_key)
     )
     sections = (
         membership_section("Membership and quorum", spans, size, axis),

@@ -13,7 +13,7 @@ from dataclasses import dataclass, replace
 from itertools import groupby
 
 from multicast_harness._internal.reporting.timeline.spans import MembershipSpan, merge_spans
-from multicast_harness._internal.reporting.timeline.summary import _by_number, format_names
+from multicast_harness._internal.reporting.timeline.summary import format_names, natural_sort_key
 
 _MAX_NODE_TRACKS = 24
 """The maximum number of nodes that each get a track. Above this number, similar tracks are merged."""
@@ -136,7 +136,7 @@ def membership_section(
     by_host: dict[str, list[MembershipSpan]] = defaultdict(list)
     for span in spans:
         by_host[span.host].append(span)
-    for host in sorted(by_host, key=_by_number):
+    for host in sorted(by_host, key=natural_sort_key):
         bands[host] += _node_bands(merge_spans(by_host[host]), size, axis)
     for host, from_s, until_s in pauses:
         bands[host].append(axis.band("paused", from_s, until_s, text=_LEGEND["paused"]))

@@ -9,7 +9,12 @@ from typing import Any
 
 from multicast_harness._internal.analysis.explanation import Explanation, Hop, lines
 from multicast_harness._internal.analysis.verdicts.judge import overall
-from multicast_harness._internal.analysis.verdicts.model import Matrix, NodeFencing, Verdict, _assumptions_of
+from multicast_harness._internal.analysis.verdicts.model import (
+    Matrix,
+    NodeFencing,
+    Verdict,
+    result_assumptions,
+)
 from multicast_harness._internal.plan.relevance import omitted_assumptions
 from multicast_harness._internal.plan.types.model import Plan
 
@@ -31,7 +36,7 @@ def as_json(plan: Plan, verdicts: tuple[Verdict, ...]) -> dict[str, Any]:
         "speed": plan.speed,
         "status": overall(verdicts).value,
         "expectations": [_verdict(verdict) for verdict in verdicts],
-        "assumptions": [assumption.as_data() for assumption in _assumptions_of(plan, verdicts)],
+        "assumptions": [assumption.as_data() for assumption in result_assumptions(plan, verdicts)],
         **({"omitted_assumptions": omitted} if omitted else {}),
     }
 

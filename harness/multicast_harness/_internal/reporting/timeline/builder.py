@@ -22,7 +22,7 @@ from multicast_harness._internal.analysis.observations.phrases import count, for
 from multicast_harness._internal.analysis.observations.program_log import format_output, format_status
 from multicast_harness._internal.analysis.verdicts.host_load import describe_aborts
 from multicast_harness._internal.analysis.verdicts.judge import overall
-from multicast_harness._internal.analysis.verdicts.model import Status, Verdict, _assumptions_of
+from multicast_harness._internal.analysis.verdicts.model import Status, Verdict, result_assumptions
 from multicast_harness._internal.net.protocols.totem.effects import GatherReason
 from multicast_harness._internal.plan.resolve.device_names import owner_of
 from multicast_harness._internal.plan.types.model import PeerKind, Plan
@@ -132,7 +132,7 @@ def timeline_from_history(
         verdicts=tuple(verdicts),
         wrong=wrong,
         remarks=remarks,
-        assumptions=_assumptions_of(plan, verdicts),
+        assumptions=result_assumptions(plan, verdicts),
         loss="" if loss is None else loss.text,
     )
 

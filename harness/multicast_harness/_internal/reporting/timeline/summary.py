@@ -140,7 +140,7 @@ def _misses_beginning(pair: Pair) -> bool:
 
 def format_names(found: Iterable[str]) -> str:
     """Format names in natural order, collapsing consecutive numbers as in ``n2 to n8``."""
-    ordered = sorted(found, key=_by_number)
+    ordered = sorted(found, key=natural_sort_key)
     keys = []
     for index, name in enumerate(ordered):
         numbered = _NUMBERED.fullmatch(name)
@@ -154,7 +154,7 @@ def format_names(found: Iterable[str]) -> str:
     return join_names(parts)
 
 
-def _by_number(name: str) -> tuple[str, int, str]:
+def natural_sort_key(name: str) -> tuple[str, int, str]:
     """Return the natural sort key for a device name, so that n2 sorts before n10."""
     numbered = _NUMBERED.fullmatch(name)
     return (numbered[1], int(numbered[2]), "") if numbered else (name, -1, name)

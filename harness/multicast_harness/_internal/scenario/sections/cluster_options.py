@@ -11,7 +11,7 @@ from multicast_harness._internal.scenario.fields import DeviceName, Length, OnOf
 from multicast_harness._internal.scenario.strict import Strict
 
 
-class _Or:
+class AlsoAccepts:
     """An annotation that makes the JSON Schema also accept a shorthand."""
 
     def __init__(self, shorthand: JsonSchemaValue) -> None:
@@ -67,15 +67,15 @@ class ClusterLinkUse(Strict):
 
 
 _LinkNumber = Annotated[int, Field(ge=0, le=7), WithJsonSchema({"type": "string", "pattern": "^[0-7]$"})]
-_Link = Annotated[ClusterLinkUse, BeforeValidator(_expand_name), _Or({"type": "string"})]
+_Link = Annotated[ClusterLinkUse, BeforeValidator(_expand_name), AlsoAccepts({"type": "string"})]
 
 
 class KnetKeys(Strict):
     """The kronosnet settings of a corosync.conf."""
 
-    links: Annotated[dict[_LinkNumber, _Link], BeforeValidator(_number_links), _Or({"type": "array"})] = (
-        Field({}, description="The kronosnet links by number, or a list of interfaces such as [eth0, eth1].")
-    )
+    links: Annotated[
+        dict[_LinkNumber, _Link], BeforeValidator(_number_links), AlsoAccepts({"type": "array"})
+    ] = Field({}, description="The kronosnet links by number, or a list of interfaces such as [eth0, eth1].")
     link_mode: Literal["passive", "active", "rr"] = Field(
         "passive", description="Whether kronosnet uses the best link, all links, or each link in turn."
     )
@@ -125,11 +125,13 @@ class QuorumKeys(Strict):
         10.0, description="The time for which a partition must be stable before the expected votes fall."
     )
     auto_tie_breaker: Annotated[
-        tuple[DeviceName, ...], BeforeValidator(_expand_tie_breaker), _Or({"type": ["string", "boolean"]})
+        tuple[DeviceName, ...],
+        BeforeValidator(_expand_tie_breaker),
+        AlsoAccepts({"type": ["string", "boolean"]}),
     ] = Field((), description="The half that wins an even split: off, lowest, highest or a list of nodes.")
     allow_downscale: OnOff = Field(
         False, description="Whether a clean shutdown lowers the expected votes, down to expected_votes."
     )
     quorum_device: Annotated[
-        QuorumDeviceUse | None, BeforeValidator(_expand_device), _Or({"type": ["string", "boolean"]})
+        QuorumDeviceUse | None, BeforeValidator(_expand_device), AlsoAccepts({"type": ["string", "boolean"]})
     ] = Field(None, description="A quorum device, the name of the node that runs qnetd, or off.")

@@ -8,7 +8,7 @@ from typing import Annotated, Any, ClassVar, Literal, Self
 from pydantic import Field, model_validator
 
 from multicast_harness._internal.scenario.fields import DeviceName, Duration, HostSelection, Length
-from multicast_harness._internal.scenario.sections.cluster_options import _Or
+from multicast_harness._internal.scenario.sections.cluster_options import AlsoAccepts
 from multicast_harness._internal.scenario.strict import Strict
 
 _POLICIES_OF = {
@@ -106,7 +106,7 @@ class PauseBounds(Strict):
         return self
 
 
-FencingSetting = Annotated[Fencing, _Or({"enum": ["proxmox", "pacemaker", "sbd"]})]
+FencingSetting = Annotated[Fencing, AlsoAccepts({"enum": ["proxmox", "pacemaker", "sbd"]})]
 """The name of a fencing policy, or a policy with its timers."""
-PauseSetting = Annotated[PauseBounds, _Or({"type": "string"})]
+PauseSetting = Annotated[PauseBounds, AlsoAccepts({"type": "string"})]
 """An upper bound on a delivery pause, or both bounds."""

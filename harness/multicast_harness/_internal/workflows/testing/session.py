@@ -33,7 +33,7 @@ from multicast_harness._internal.engine.runner import plan_file
 from multicast_harness._internal.engine.runner.events import ignore
 from multicast_harness._internal.engine.runner.folder import RunFolder
 from multicast_harness._internal.engine.runner.recorder import RunMonitor
-from multicast_harness._internal.engine.runner.session import _save_plan_and_scenario
+from multicast_harness._internal.engine.runner.session import save_plan_and_scenario
 from multicast_harness._internal.engine.runner.transcripts import Transcripts
 from multicast_harness._internal.errors import HarnessError, LabError
 from multicast_harness._internal.files import write_atomically
@@ -91,7 +91,7 @@ class Session:
             stack.callback(folder.release)
             recorder = stack.enter_context(Recorder(folder.records))
             self._store = stack.enter_context(Transcripts(recorder, folder.path, plan))
-            _save_plan_and_scenario(plan, folder)
+            save_plan_and_scenario(plan, folder)
             self._monitor = RunMonitor(
                 plan,
                 backend,

@@ -207,7 +207,7 @@ def parse(message: bytes) -> Iterator[Member | RouterPort]:
                 yield _router_port(message, first, last, bridge=bridge, present=present)
 
 
-def _parse_router_ports(data: bytes) -> Iterator[RouterPort]:
+def parse_router_ports(data: bytes) -> Iterator[RouterPort]:
     """Yield the ports in a sequence of MDBA_ROUTER attributes, as found in the options of a VLAN."""
     for _, start, end in attributes(data, 0, len(data)):
         for _, first, last in attributes(data, start, end):

@@ -13,11 +13,11 @@ from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.engine.netns.links.fabric import Fabric
 from multicast_harness._internal.engine.netns.links.wiring import BRIDGE
 from multicast_harness._internal.engine.netns.linux import layers
-from multicast_harness._internal.engine.netns.linux.mdb import RouterPort, _parse_router_ports
+from multicast_harness._internal.engine.netns.linux.mdb import RouterPort, parse_router_ports
 from multicast_harness._internal.engine.netns.linux.messages import mac_field
 from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE_INDEX
 from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.switches.kernel_bridge import KernelBridge, _parse_querier_state
+from multicast_harness._internal.engine.netns.switches.kernel_bridge import KernelBridge, parse_querier_state
 from multicast_harness._internal.net.protocols.causes import Cause, CauseKind
 from multicast_harness._internal.net.protocols.dialect import Dialect, read
 from multicast_harness._internal.net.sockets.loop import Loop
@@ -85,13 +85,13 @@ class KernelBridgeVlan(KernelBridge):
     def _router_ports(self) -> Iterable[RouterPort]:
         if not self._has_own_state:
             return super()._router_ports()
-        return _parse_router_ports(layers.read_vlan_state(self._asking, INTERFACE_INDEX, self._vlan)[1])
+        return parse_router_ports(layers.read_vlan_state(self._asking, INTERFACE_INDEX, self._vlan)[1])
 
     def _elected_queriers(self) -> dict[Dialect, Address]:
         if not self._has_own_state:
             return super()._elected_queriers()
         state, _ = layers.read_vlan_state(self._asking, INTERFACE_INDEX, self._vlan)
-        return _parse_querier_state(state, self._own_addresses())
+        return parse_querier_state(state, self._own_addresses())
 
     def _control_frames(self) -> Iterator[Frame]:
         """Yield the captured IGMP and MLD frames that belong to this driver's VLAN.

@@ -472,10 +472,11 @@ def queriers_in(message: bytes, own: Mapping[Dialect, Address] | None = None) ->
         if not found:
             return {}
         start, end = found[0]
-    return _parse_querier_state(message[start:end], own)
+    return parse_querier_state(message[start:end], own)
 
 
-def _parse_querier_state(state: bytes, own: Mapping[Dialect, Address] | None) -> dict[Dialect, Address]:
+def parse_querier_state(state: bytes, own: Mapping[Dialect, Address] | None) -> dict[Dialect, Address]:
+    """Return the address of each dialect's querier from the kernel's querier state attribute."""
     named = {kind: state[first:last] for kind, first, last in attributes(state, 0, len(state))}
     queriers = {
         dialect: ip_address(named[kind]) for dialect, kind in _QUERIER_ADDRESSES.items() if kind in named

@@ -362,7 +362,7 @@ def _interface(device: Device, name: str, children: Sequence[Statement], ledger:
     """
     name = _known_spelling(device, full_interface_name(name))
     if (lag := _LAG.match(name)) is not None:
-        name = device.lag(_lag(device, lag[1])).name
+        name = device.lag(lag_name(device, lag[1])).name
     if _is_routed(name, children, was_routed=name in device.routed):
         if (old := device.ports.get(name)) is not None and not old.lag:
             del device.ports[name]
@@ -414,7 +414,7 @@ def _routed(device: Device, name: str, children: Iterable[Statement], ledger: Li
 def _of_port(device: Device, port: Port, child: Statement) -> bool:
     match child.words:
         case ("channel-group", *rest) if rest and not child.is_no:
-            return interfaces.parse_channel_group(device, port, _lag(device, ""), rest)
+            return interfaces.parse_channel_group(device, port, lag_name(device, ""), rest)
         case _ if child.begins("channel-group") and child.is_no:
             interfaces.remove_from_lag(device, port)
         case ("vpc" | "mlag", number) if number.isdecimal():
@@ -434,7 +434,8 @@ def _of_port(device: Device, port: Port, child: Statement) -> bool:
     return True
 
 
-def _lag(device: Device, number: str) -> str:
+def lag_name(device: Device, number: str) -> str:
+    """Return the platform's name for the port channel with a number."""
     return _LAGS.get(device.platform, "Port-Channel") + number
 
 

@@ -8,8 +8,8 @@ from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.ingest.configs.base.ports import parse_port_list
 from multicast_harness._internal.ingest.configs.base.transcribed import PortFeature
 from multicast_harness._internal.ingest.configs.switches.cisco import (
-    _lag,
     full_interface_name,
+    lag_name,
     listed_interfaces,
 )
 from multicast_harness._internal.ingest.configs.switches.setting_index import (
@@ -192,7 +192,7 @@ def _ports(device: Device, text: str) -> list[Port]:
     ):
         return []
     return [
-        device.lag(_lag(device, name[len("port-channel") :]))
+        device.lag(lag_name(device, name[len("port-channel") :]))
         if name.lower().startswith("port-channel")
         else device.port(name)
         for name in names

@@ -78,7 +78,9 @@ def firewall_assumptions(
     yield from dict.fromkeys(_convert(nodes, rules, interfaces, behind).assumptions)
 
 
-def _forward_rules(nodes: Sequence[DraftNode], rules: Sequence[HostRules]) -> Mapping[str, Mapping[str, str]]:
+def bridge_filter_rules(
+    nodes: Sequence[DraftNode], rules: Sequence[HostRules]
+) -> Mapping[str, Mapping[str, str]]:
     """Return the firewall rules that filter bridged packets, keyed by node and then by firewall tool."""
     return _convert(nodes, rules, {}, [node.name for node in nodes]).forward
 
@@ -272,7 +274,7 @@ def _loadable_text(table: Table) -> str:
     return "\n".join(rule.text for index, rule in enumerate(table.rules) if index not in idle)
 
 
-def _with_interface(node: DraftNode, interface: str, nic: str) -> DraftNode:
+def with_interface(node: DraftNode, interface: str, nic: str) -> DraftNode:
     """Return a copy of a node whose firewall rules use ``nic`` as the name of an additional interface."""
     name = _OTHER if interface == INTERFACE else interface
     firewall = {tool: _replace_interface(text, name, nic) for tool, text in node.firewall.items()}

@@ -32,14 +32,14 @@ def attach_to_bridge(
     bridge = way.bridge if way is not None else None
     if way is None or bridge is None or bridge.snooping.is_on is False:
         return node, None, None
-    name = _bridge_name(node, bridge)
+    name = scenario_bridge_name(node, bridge)
     bond = dict(node.bond)
     if bond and node.vlan is not None:
         bond["on"] = tuple(f"{switch}.{node.vlan}" for switch in connected_switches(node))
     switch = DraftSwitch(
         name=name,
         title=way.host.platform.title,
-        settings=_settings(bridge, node.address) | ({"mtu": node.mtu} if node.mtu is not None else {}),
+        settings=bridge_settings(bridge, node.address) | ({"mtu": node.mtu} if node.mtu is not None else {}),
         bond=bond,
         why=node.why,
         has_guessed_ports=node.has_guessed_ports,
@@ -56,11 +56,13 @@ def connected_switches(node: DraftNode) -> tuple[str, ...]:
     return tuple(switch for switch, _ in node.ends)
 
 
-def _bridge_name(node: DraftNode, bridge: Bridge) -> str:
+def scenario_bridge_name(node: DraftNode, bridge: Bridge) -> str:
+    """Return the name of a node's bridge in the scenario."""
     return f"{node.name}-{re.sub(r'[^A-Za-z0-9-]', '-', bridge.name)}"
 
 
-def _settings(bridge: Bridge, address: str) -> dict[str, ScenarioValue]:
+def bridge_settings(bridge: Bridge, address: str) -> dict[str, ScenarioValue]:
+    """Return the scenario settings of a Linux or Open vSwitch bridge."""
     if bridge.kind == OVS:
         return {"profile": "ovs", "snooping": True}  # only snooping bridges get here
     found: dict[str, ScenarioValue] = {"profile": "linux-bridge"}

@@ -17,7 +17,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.ingest.configs.linux.links import OVS
-from multicast_harness._internal.ingest.draft.hosts.bridges import _bridge_name, _settings
+from multicast_harness._internal.ingest.draft.hosts.bridges import bridge_settings, scenario_bridge_name
 from multicast_harness._internal.ingest.draft.hosts.path import HostPath
 from multicast_harness._internal.ingest.draft.hosts.uplinks import sibling_uplinks
 from multicast_harness._internal.ingest.draft.model import DraftLink, DraftNode, DraftSwitch, ScenarioValue
@@ -230,7 +230,7 @@ def _multicast_settings(node: DraftNode, path: HostPath, bridge: Bridge, uplink:
 
     In per-port settings, the node's name represents the bridge's own interface.
     """
-    found = _settings(bridge, _query_source(node, path, bridge))
+    found = bridge_settings(bridge, _query_source(node, path, bridge))
     if bridge.snooping.is_on is False:
         found = {"profile": found["profile"], "snooping": False}
     elif bridge.kind != OVS:
@@ -267,7 +267,7 @@ def _per_vlan_settings(node: DraftNode, path: HostPath, bridge: Bridge) -> _Entr
         # The kernel has one mcast_query_use_ifaddr for all VLANs. Only the node's VLAN has a known address.
         renamed["query_use_ifaddr"] = bool(bridge.settings.get("query_use_ifaddr"))
         source = node.address if number == node.vlan else ""
-        settings = _settings(Bridge(name=bridge.name, querier=own.state, settings=renamed), source)
+        settings = bridge_settings(Bridge(name=bridge.name, querier=own.state, settings=renamed), source)
         del settings["profile"]
         is_off = snooping.get(number, Feature()).state is State.DISABLED
         found[str(number)] = {"snooping": False} if is_off else settings
@@ -321,7 +321,7 @@ def _connect(
     An unknown switch port is assumed to be an access port in the VLAN ``far_vlan``.
     """
     bridge = path.way.bridge or Bridge(name="")
-    name, uplink = _bridge_name(node, bridge), _uplink_name(path, bridge)
+    name, uplink = scenario_bridge_name(node, bridge), _uplink_name(path, bridge)
     suffix = "" if far_vlan is None else f".{far_vlan}"
     bond, link = dict(node.bond), None
     if bond:

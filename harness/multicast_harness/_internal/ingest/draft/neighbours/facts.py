@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import LldpNeighbour
 from multicast_harness._internal.diagnostics.diagnosis.facts import Place
-from multicast_harness._internal.ingest.draft.outputs import _LEGEND, _readings, stated_cabling
+from multicast_harness._internal.ingest.draft.outputs import LEGEND, parse_outputs, stated_cabling
 from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput, Section
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.neighbours import Neighbour
@@ -16,13 +16,13 @@ from multicast_harness._internal.site.neighbours import Neighbour
 def add_neighbours(reading: ParsedOutput, lines: Sequence[Line], host: str) -> ParsedOutput:
     """Add a section for each neighbour table. ``host`` is the local device unless a prompt names one."""
     sections = []
-    for part, table in _readings(lines, reading.source):
+    for part, table in parse_outputs(lines, reading.source):
         if table.neighbours:
             sections.append(_section("neighbour table", table.neighbours, part, host))
     if not sections:
         return reading
     taken = {number for section in sections for number in range(section.first, section.last + 1)}
-    taken.update(line.number for line in lines if _LEGEND.match(line.text))
+    taken.update(line.number for line in lines if LEGEND.match(line.text))
     return replace(
         reading,
         sections=tuple(sorted((*reading.sections, *sections), key=lambda section: section.first)),

@@ -16,10 +16,10 @@ from multicast_harness._internal.ingest.draft.firewall.rule_texts import UNSUPPO
 from multicast_harness._internal.ingest.draft.model import Draft, DraftLink, DraftNode, DraftSwitch
 from multicast_harness._internal.ingest.draft.reimport.yaml_edit import normalized
 from multicast_harness._internal.ingest.draft.text import (
-    _OF_HOSTS,
-    _flow,
-    _interface_data,
-    _link_data,
+    HOST_BRIDGE_PROFILES,
+    format_flow,
+    interface_data,
+    link_data,
     node_data,
 )
 from multicast_harness._internal.scenario.cluster_config.redaction import without_secrets
@@ -80,7 +80,7 @@ def network_of(draft: Draft) -> Data:
     return {
         "switches": {switch.name: {**switch.settings, "bond": switch.bond} for switch in draft.switches},
         "nodes": {node.name: node_data(node) for node in (*draft.nodes, *draft.servers)},
-        "links": [_link_data(link) for link in draft.links],
+        "links": [link_data(link) for link in draft.links],
     }
 
 
@@ -92,7 +92,11 @@ def access_switches(network: Data, node: Data) -> frozenset[str]:
         uplinks = {
             end for link in items(network.get("links")) if name in link_ends(link) for end in link_ends(link)
         }
-        behind = (uplinks - {name}) | attached_to(switch) if switch.get("profile") in _OF_HOSTS else set()
+        behind = (
+            (uplinks - {name}) | attached_to(switch)
+            if switch.get("profile") in HOST_BRIDGE_PROFILES
+            else set()
+        )
         found |= behind or {name}
     return frozenset(found)
 
@@ -167,7 +171,7 @@ def _interfaces(written: Data, node: DraftNode, draft: Draft) -> Iterator[tuple[
                 f"the input has an interface with the address {nic.address}, but the scenario does not",
             )
             continue
-        drafted = _interface_data(nic)
+        drafted = interface_data(nic)
         keys: tuple[str, ...] = ("on", "bond", "vlan", "tagged") if is_placed(draft, nic) else ()
         keys += ("address", *(() if nic.mtu is None else ("mtu",)))
         yield subject, _compare(own, {key: drafted.get(key) for key in keys})
@@ -190,7 +194,7 @@ def _checksum(text: str) -> str:
 
 def is_placed(draft: Draft, node: DraftNode) -> bool:
     """Return whether the imported files specify where a node, or the node's host bridge, is connected."""
-    bridges = (switch for switch in draft.switches if switch.settings["profile"] in _OF_HOSTS)
+    bridges = (switch for switch in draft.switches if switch.settings["profile"] in HOST_BRIDGE_PROFILES)
     bridge = next((switch for switch in bridges if switch.name == node.on), None)
     return not _is_guess(bridge or node)
 
@@ -231,7 +235,9 @@ def _links(network: Data, draft: Draft) -> Iterator[tuple[str, str]]:
     for ends in {**drafted, **written}:
         subject, link = f"link between {_names(ends)}", next(iter(drafted.get(ends, ())), None)
         if link is None:
-            bridges = {switch.name for switch in draft.switches if switch.settings["profile"] in _OF_HOSTS}
+            bridges = {
+                switch.name for switch in draft.switches if switch.settings["profile"] in HOST_BRIDGE_PROFILES
+            }
             if ends <= read - bridges and is_complete:
                 yield subject, "the scenario has this link, but the input does not"
         elif ends not in written:
@@ -253,10 +259,9 @@ def _named_links(written: Sequence[Any], links: Sequence[DraftLink]) -> str:
     if len(old) == len(links) and all(any(ports <= set(ends) for ends in old) for ports in known):
         reasons = (_compare(mapping(link), {"state": None, "mtu": None}) for link in written)
         return next(filter(None, reasons), "")
-    before = ", ".join(_flow(tuple(ends)) for ends in old)
-    return (
-        f"the scenario has {before}, but the input has {', '.join(_flow(_link_data(link)) for link in links)}"
-    )
+    before = ", ".join(format_flow(tuple(ends)) for ends in old)
+    after = ", ".join(format_flow(link_data(link)) for link in links)
+    return f"the scenario has {before}, but the input has {after}"
 
 
 def _link(written: Any, link: DraftLink) -> str:
@@ -265,7 +270,7 @@ def _link(written: Any, link: DraftLink) -> str:
     mtu = link.mtu and (link.mtu if switch_of(ends[0]) == link.between[0] else link.mtu[::-1])
     if isinstance(settings.get("mtu"), int):
         settings["mtu"] = [settings["mtu"]] * 2
-    expected = {key: value for key, value in mapping(_link_data(link)).items() if key != "between"}
+    expected = {key: value for key, value in mapping(link_data(link)).items() if key != "between"}
     return _compare(settings, {"state": None, **expected, "vlan": link.vlan, "vlans": link.vlans, "mtu": mtu})
 
 
@@ -308,7 +313,7 @@ def _compare(written: Data, expected: Data) -> str:
 
 
 def _shown(value: Any) -> str:
-    return "not set" if value is None else _flow(value)
+    return "not set" if value is None else format_flow(value)
 
 
 def _names(names: Collection[str]) -> str:

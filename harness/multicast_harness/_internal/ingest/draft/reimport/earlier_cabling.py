@@ -6,12 +6,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.ingest.draft.attachment_points import AttachmentPoint, in_vlan
-from multicast_harness._internal.ingest.draft.model import _NodeCable
+from multicast_harness._internal.ingest.draft.model import NodeCable
 from multicast_harness._internal.site.cabling import Cabling
 from multicast_harness._internal.site.descriptions import Certainty
 
 
-def node_cables(places: Sequence[AttachmentPoint], ends: Sequence[tuple[str, str]]) -> Iterator[_NodeCable]:
+def node_cables(places: Sequence[AttachmentPoint], ends: Sequence[tuple[str, str]]) -> Iterator[NodeCable]:
     """Yield the physical links of a node, for reuse in a later draft.
 
     ``ends`` lists the switch ports to which the current draft attaches the node.
@@ -21,11 +21,11 @@ def node_cables(places: Sequence[AttachmentPoint], ends: Sequence[tuple[str, str
         exact = [place for place in own if place.name == port]
         in_lag = [place for place in own if place.lag is not None and port in place.lag.members]
         if candidates := exact or in_lag:
-            yield _NodeCable(switch=switch, port=port, why=candidates[0].why, interface=candidates[0].said)
+            yield NodeCable(switch=switch, port=port, why=candidates[0].why, interface=candidates[0].said)
 
 
 def carried_over(
-    earlier: Sequence[_NodeCable],
+    earlier: Sequence[NodeCable],
     found: Sequence[AttachmentPoint],
     *,
     node: str,

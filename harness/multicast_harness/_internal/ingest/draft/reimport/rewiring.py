@@ -28,7 +28,7 @@ from multicast_harness._internal.ingest.draft.reimport.differences import (
 )
 from multicast_harness._internal.ingest.draft.reimport.import_record import digest_of
 from multicast_harness._internal.ingest.draft.reimport.yaml_edit import normalized
-from multicast_harness._internal.ingest.draft.text import _OF_HOSTS, _flow
+from multicast_harness._internal.ingest.draft.text import HOST_BRIDGE_PROFILES, format_flow
 
 RECORD_GROUP = digest_of("wiring")
 _NODE_KEYS = ("on", "bond", "vlan", "tagged", "port_mtu")
@@ -139,7 +139,7 @@ def named_ports(ends: Iterator[str], network: Data) -> Iterator[tuple[str, str]]
         switch, port = switch_of(end), end.partition(":")[2]
         entry = mapping(mapping(network.get("switches")).get(switch))
         is_numbered = re.fullmatch(r"p\d+", port) and port not in mapping(entry.get("ports"))
-        if port and not is_numbered and entry.get("profile") not in _OF_HOSTS:
+        if port and not is_numbered and entry.get("profile") not in HOST_BRIDGE_PROFILES:
             yield switch, port
 
 
@@ -162,7 +162,9 @@ def _bridge_of(network: Data, name: str) -> str:
     on a host bridge.
     """
     on = str(mapping(mapping(network.get("nodes")).get(name)).get("on"))
-    return on if mapping(mapping(network.get("switches")).get(on)).get("profile") in _OF_HOSTS else ""
+    return (
+        on if mapping(mapping(network.get("switches")).get(on)).get("profile") in HOST_BRIDGE_PROFILES else ""
+    )
 
 
 def _host(network: Data, name: str) -> dict[str, Any]:
@@ -205,7 +207,9 @@ def _switch_links(network: Data) -> dict[frozenset[str], list[Any]]:
     switches = mapping(network.get("switches"))
     found: dict[frozenset[str], list[Any]] = {}
     for link in items(network.get("links")):
-        if not any(mapping(switches.get(name)).get("profile") in _OF_HOSTS for name in link_ends(link)):
+        if not any(
+            mapping(switches.get(name)).get("profile") in HOST_BRIDGE_PROFILES for name in link_ends(link)
+        ):
             found.setdefault(link_ends(link), []).append(link)
     return found
 
@@ -221,7 +225,7 @@ def _replace_links(result: Rewired, drafted: Data, outline: Data, previous: Set[
         if old and is_unedited and has_ports and _wires(old) != _wires(new):
             _substitute(result, old, new)
             result.notes.append(
-                f"link between {' and '.join(sorted(ends))}: now {', '.join(map(_flow, new))}"
+                f"link between {' and '.join(sorted(ends))}: now {', '.join(map(format_flow, new))}"
             )
             if len(new) > len(old) and result.draft.has_ring:
                 result.network.setdefault("spanning_tree", True)
@@ -279,7 +283,7 @@ def _add_sibling_bridges(result: Rewired, drafted: Data) -> None:
     used = {end for end, _ in ends_in(result.network)}
     omitted: set[str] = set()
     for switch in draft.switches:
-        if switch.settings["profile"] in _OF_HOSTS and switch.name not in known:
+        if switch.settings["profile"] in HOST_BRIDGE_PROFILES and switch.name not in known:
             links = _uplinks(drafted, switch.name)
             if used.issuperset((*items(switch.bond.get("on")), *(link[0] for link in links))):
                 _substitute(result, [], links)
@@ -299,7 +303,7 @@ def _keep_bridge_in_outline(result: Rewired, name: str) -> None:
     written = mapping(mapping(result.network.get("switches")).get(name))
     draft = result.draft
     own = next((switch for switch in draft.switches if switch.name == name), None)
-    if written.get("profile") not in _OF_HOSTS or own is None or draft.outline is None:
+    if written.get("profile") not in HOST_BRIDGE_PROFILES or own is None or draft.outline is None:
         return
     result.conflicts[f"VLANs of {name}"] = ""
     if "ports" in written:

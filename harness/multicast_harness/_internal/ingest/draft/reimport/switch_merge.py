@@ -14,7 +14,7 @@ from typing import Any
 from multicast_harness._internal.ingest.draft.reimport.differences import Data, mapping
 from multicast_harness._internal.ingest.draft.reimport.import_record import digest_of
 from multicast_harness._internal.ingest.draft.reimport.yaml_edit import normalized
-from multicast_harness._internal.ingest.draft.text import _flow
+from multicast_harness._internal.ingest.draft.text import format_flow
 from multicast_harness._internal.scenario import profiles
 
 _Path = tuple[str, ...]
@@ -145,16 +145,16 @@ class _Merge:
         if path[0] == "forward_firewall" and path[-1] in {"forward_firewall", "iptables", "nft"}:
             return f"{'removed' if new is None else 'added' if old is None else 'replaced'} the rules"
         if old is None:
-            return f"added {_flow(_without_lines(new))} from the configuration"
+            return f"added {format_flow(_without_lines(new))} from the configuration"
         is_manual = self._previous is not None and not self._was_imported(path, old)
-        value = f"{'your value ' if is_manual else ''}{_flow(_without_lines(old))}"
+        value = f"{'your value ' if is_manual else ''}{format_flow(_without_lines(old))}"
         if new is None:
             return f"removed {value}, which the configuration does not set"
-        return f"replaced {value} with {_flow(_without_lines(new))} from the configuration"
+        return f"replaced {value} with {format_flow(_without_lines(new))} from the configuration"
 
     def _keep(self, path: _Path, old: Any, new: Any) -> None:
         key = ".".join(path)
-        edit = "your deletion" if old is None else f"your value {_flow(old)}"
+        edit = "your deletion" if old is None else f"your value {format_flow(old)}"
         self.notes.append(f"{self._switch}.{key}: kept {edit}")
         if new is not None or not self._is_unverified_default(path):
             self.conflicts[key] = f"the scenario {_sets(old)}, but the configuration {_sets(new)}"
@@ -224,7 +224,7 @@ def _sets(value: Any) -> str:
     return (
         "does not set it"
         if value is None
-        else f"sets it to {_flow(normalized(_without_lines(value)) or {})}".replace('"', "")
+        else f"sets it to {format_flow(normalized(_without_lines(value)) or {})}".replace('"', "")
     )
 
 

@@ -38,13 +38,13 @@ from multicast_harness._internal.ingest.draft.reimport.switch_merge import diges
 from multicast_harness._internal.ingest.draft.reimport.yaml_edit import KeyPath, edited, normalized
 from multicast_harness._internal.ingest.draft.switches.static_ports import restrict_to_devices
 from multicast_harness._internal.ingest.draft.text import (
-    _ASSUMPTIONS,
-    _OF_HOSTS,
-    _assumption_lines,
-    _joined,
-    _setting_lines,
+    ASSUMPTIONS_HEADING,
+    HOST_BRIDGE_PROFILES,
+    assumption_lines,
+    join_lines,
     link_line,
     node_lines,
+    setting_lines,
     switch_lines,
 )
 from multicast_harness._internal.scenario import source
@@ -55,7 +55,7 @@ _UNNAMED = Path("scenario")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _Update:
+class ScenarioUpdate:
     """The result of re-importing configurations into an existing scenario file.
 
     ``changes`` describes the switch settings that were changed or kept.
@@ -72,18 +72,18 @@ def update_scenario(before: str, draft: Draft) -> str | None:
     Return None if the scenario cannot be updated.
     """
     try:
-        return _update(before, draft, _UNNAMED).text
+        return merge_draft(before, draft, _UNNAMED).text
     except ScenarioError:
         return None
 
 
-def _update(
+def merge_draft(
     before: str,
     draft: Draft,
     file: Path,
     configurations: Sequence[Configuration] = (),
     with_rules: Collection[str] = (),
-) -> _Update:
+) -> ScenarioUpdate:
     """Update an existing scenario file's text from a new draft.
 
     Raises ScenarioError if the update would lose the user's edits.
@@ -130,13 +130,13 @@ def _update(
     entries, new_record = merge_assumptions(
         had, record, assumptions, configurations, compared, is_partial=is_partial
     )
-    blocks["assumptions",] = list(_assumption_lines(entries))
+    blocks["assumptions",] = list(assumption_lines(entries))
     wanted = {key: value for key, value in scenario.items() if key != "assumptions" or not (had or entries)}
     wanted |= {"network": {**network, "switches": switches}} | ({"assumptions": entries} if entries else {})
 
     text = edited(text, wanted, blocks)
     if had and not entries:
-        text = text.replace(_ASSUMPTIONS.partition("  ")[2] + "\n", "")
+        text = text.replace(ASSUMPTIONS_HEADING.partition("  ")[2] + "\n", "")
     if not record:
         changes += _removed_assumptions(had, entries)
     if record or normalized(wanted) != normalized(original):  # an up-to-date file gets no record
@@ -145,14 +145,14 @@ def _update(
         raise _error(
             file, "cannot update this file safely because of its YAML layout; use -o to write to another file"
         )
-    return _Update(
+    return ScenarioUpdate(
         text=text.replace("\n", "\r\n") if "\r\n" in before else text,
         changes=tuple(changes),
         differences=tuple(item for item in differences if item.as_data() in entries),
     )
 
 
-def _recorded(text: str, draft: Draft, configurations: Sequence[Configuration]) -> str:
+def with_import_record(text: str, draft: Draft, configurations: Sequence[Configuration]) -> str:
     """Append an import record to the text of a newly drafted scenario.
 
     The record lists the imported assumptions, switch settings and firewall rules for use by a later
@@ -170,10 +170,10 @@ def _blocks(switch: DraftSwitch) -> dict[KeyPath, Sequence[str]]:
     """Return the YAML lines for adding a switch or one of its settings to a scenario, keyed by YAML path."""
     path = ("network", "switches", switch.name)
     blocks: dict[KeyPath, Sequence[str]] = {
-        path: [line[4:] for line in _joined(switch_lines(switch)).split("\n")]
+        path: [line[4:] for line in join_lines(switch_lines(switch)).split("\n")]
     }
     for key, value in switch.settings.items():
-        blocks[*path, key] = [line[6:] for line in _joined(_setting_lines(key, value)).split("\n")]
+        blocks[*path, key] = [line[6:] for line in join_lines(setting_lines(key, value)).split("\n")]
     return blocks
 
 
@@ -208,7 +208,7 @@ def _difference(file: Path, subject: str, reason: str) -> Assumption:
     return AssumptionCode.NOT_UPDATED.assumption(file=file.name, text=subject, reason=DIFFERS + reason)
 
 
-def _assumptions_in(text: str) -> Iterator[Assumption]:
+def read_assumptions(text: str) -> Iterator[Assumption]:
     """Yield the entries in the ``assumptions`` section of a valid scenario file."""
     for entry in items(_scenario(text).get("assumptions")):
         yield Assumption.from_data(entry)
@@ -242,12 +242,12 @@ def _is_needed(placeholder: DraftSwitch, draft: Draft, old: Data) -> bool:
     return any(placeholder.name in compare.attached_to({"bond": switch.bond}) for switch in new)
 
 
-def _has_multihomed_node(before: str) -> bool:
+def has_multihomed_node(before: str) -> bool:
     """Return whether any node of a scenario has several interfaces."""
     return any("nics" in node for node in compare.nodes_of(_network(before)).values())
 
 
-def _node_vlans(before: str) -> set[int]:
+def read_node_vlans(before: str) -> set[int]:
     """Return the VLANs of a scenario's nodes, including VLANs that are set on the uplink of a host bridge."""
     network = _network(before)
     places = (*compare.nodes_of(network).values(), *map(mapping, items(network.get("links"))))
@@ -274,7 +274,7 @@ def _with_referenced_parts(switch: DraftSwitch, was: Data, network: Data) -> dic
     connection that names no port requires its VLAN to be listed.
     """
     settings: dict[str, Any] = dict(switch.settings)
-    if "vlans" in settings and "vlans" in was and settings["profile"] not in _OF_HOSTS:
+    if "vlans" in settings and "vlans" in was and settings["profile"] not in HOST_BRIDGE_PROFILES:
         ends = ((end, vlan) for end, vlan in ends_in(network) if compare.switch_of(end) == switch.name)
         used = {end[len(switch.name) + 1 :] or str(vlan) for end, vlan in ends if ":" not in end}
         deleted = (used & set(map(str, was["vlans"] or ()))) - settings["vlans"].keys()
@@ -300,11 +300,11 @@ def _connections(network: Data, switch: DraftSwitch) -> frozenset[str]:
     ports = mapping(switch.settings.get("ports"))
     used = {end.partition(":")[2] for end, _ in ends_in(network) if compare.switch_of(end) == switch.name}
     names = (name for name, port in ports.items() if not used.isdisjoint((name, *items(port.get("members")))))
-    own = ports if switch.settings["profile"] in _OF_HOSTS else names
+    own = ports if switch.settings["profile"] in HOST_BRIDGE_PROFILES else names
     return _connected_devices(network, switch.name).union(own)
 
 
-def _ports_in(before: str) -> list[tuple[str, str]]:
+def read_used_ports(before: str) -> list[tuple[str, str]]:
     """Return the switch name and port name of each switch port that is in use in a scenario."""
     network = _network(before)
     return list(named_ports((end for end, _ in ends_in(network)), network))
@@ -349,7 +349,7 @@ def missing_entries(before: str, draft: Draft) -> Iterator[str]:
         yield from map(link_line, links)
 
 
-def _without_linked(draft: Draft, text: str) -> Draft:
+def without_existing_links(draft: Draft, text: str) -> Draft:
     """Return a draft without the links that a scenario already has."""
     linked = {compare.link_ends(link) for link in items(_network(text).get("links"))}
     return replace(draft, links=tuple(link for link in draft.links if frozenset(link.between) not in linked))

@@ -11,7 +11,7 @@ from typing import Any
 
 import yaml
 
-from multicast_harness._internal.ingest.draft.text import _flow, _key
+from multicast_harness._internal.ingest.draft.text import format_flow, format_key
 from multicast_harness._internal.scenario.source.reader import resolve
 
 KeyPath = tuple[str | int, ...]
@@ -162,7 +162,7 @@ class _Editor:
     def render(self, node: _Span, wanted: Any, path: KeyPath) -> str:
         if not self._remains(node, wanted):
             entry = _Entry(name="", start=node.start, key=None, value=node)
-            return self._inline_comments(entry) + _flow(wanted)
+            return self._inline_comments(entry) + format_flow(wanted)
         self._written[node] = wanted
         changes = _changes(node, wanted)
         if path == _LINKS and changes and len(node.entries) == len(wanted):
@@ -193,7 +193,7 @@ class _Editor:
         if is_inline or entry.key is None or self._remains(value, wanted):
             return self._text[entry.start : value.start] + self.render(value, wanted, path)
         comments = "".join(f"\n{indent}{comment}" for comment in self._comments(entry, value.end))
-        return f"{self._text[entry.start : entry.key.end]}: {_flow(wanted)}{comments}"
+        return f"{self._text[entry.start : entry.key.end]}: {format_flow(wanted)}{comments}"
 
     def _block(self, node: _Span, changes: Sequence[_Change], path: KeyPath) -> str:
         text, first = self._text, node.entries[0].start
@@ -267,8 +267,8 @@ def _leaves(entry: _Entry) -> Iterator[_Span]:
 
 
 def _new_entry(change: _Change, item_prefix: str) -> str:
-    prefix = f"{_key(change.name)}: " if isinstance(change.name, str) else item_prefix
-    return prefix + _flow(change.wanted)
+    prefix = f"{format_key(change.name)}: " if isinstance(change.name, str) else item_prefix
+    return prefix + format_flow(change.wanted)
 
 
 def _changes(node: _Span, wanted: Any) -> list[_Change]:
