@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 
 import pytest
@@ -226,3 +227,10 @@ def test_a_loss_of_quorum_in_the_last_log_line_is_drawn(opened):
     lost = replace(healthy, start_s=OUTAGE_S, members=("n1",), is_quorate=False)
     browser = opened(case_page(replace(EMPTY, membership=(healthy, lost))))
     assert browser.find_element(By.CSS_SELECTOR, "rect.inquorate").size["width"] >= 10
+
+
+def test_fix_directly_follows_the_summary():
+    headings = re.findall(r"<h2[^>]*>([^<]*)", case_page(faulty_case()))
+
+    assert headings[0] == "Fix"
+    assert "Timeline" in headings

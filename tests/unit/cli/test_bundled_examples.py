@@ -1,5 +1,6 @@
 """Input paths below ``examples/`` fall back to the bundled example sites."""
 
+import sys
 from pathlib import Path
 
 import click
@@ -21,6 +22,21 @@ def test_missing_example_resolves_to_the_bundled_copy_with_a_note(convert, capsy
     bundled = shipped.folder("examples") / "rollout" / "running"
     assert convert(SITE) == bundled
     assert str(bundled) in capsys.readouterr().err
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("convert")
+def test_text_names_a_bundled_example_as_it_was_typed_and_json_gives_its_full_path(mcast):
+    typed, stdout = "examples/querier/omping.txt", sys.stdout
+    full = str(shipped.meant(Path(typed)))
+
+    text, data = mcast("read", typed), mcast("read", typed, "--json")
+
+    assert f" {typed}:" in text.out
+    assert full not in text.out
+    assert full in text.err
+    assert full in data.out
+    assert sys.stdout is stdout
 
 
 def test_local_folder_takes_precedence_over_the_bundled_copy(convert, capsys):

@@ -7,7 +7,7 @@ errors are raised together.
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -60,9 +60,60 @@ from multicast_harness._internal.scenario.source.duration import text as seconds
 if TYPE_CHECKING:
     from multicast_harness._internal.plan.reconfiguration.states import PlannedStates
     from multicast_harness._internal.plan.reconfiguration.union import NetworkUnion
+    from multicast_harness._internal.plan.types.connections import PlanConnections
+    from multicast_harness._internal.plan.types.expected import Expectation
+    from multicast_harness._internal.plan.types.images import PlanImage
+    from multicast_harness._internal.plan.types.native_tree import NativeTree
+    from multicast_harness._internal.plan.types.overlays import PlanVxlan
+    from multicast_harness._internal.plan.types.programs import PlanProgram
 
 MIN_MARGIN_S = 1.0
 """The minimum time, in seconds, that a run continues after the latest time mentioned in the scenario."""
+_BulkTimes = dict[str, tuple[float, float]]
+"""The start and the end of each bulk flow, by its name."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Devices:
+    """The network at the start of the run. ``states`` is None if the scenario has no configure steps."""
+
+    names: Names
+    network: PlannedNetwork
+    states: PlannedStates | None
+    native_trees: tuple[NativeTree, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Traffic:
+    """The traffic as the scenario defines it, before the timeline and the duration apply."""
+
+    moments: TimeResolver
+    drafts: Streams
+    vxlans: tuple[PlanVxlan, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Steps:
+    """The timeline, and the network and traffic that it acts on. ``network`` covers all configured states."""
+
+    network: PlannedNetwork
+    union: NetworkUnion | None
+    drafts: Streams
+    programs: tuple[PlanProgram, ...]
+    images: tuple[PlanImage, ...]
+    timeline: Timeline
+    actions: tuple[Action, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Evaluation:
+    """The duration of the run, and the parts of a plan that depend on it."""
+
+    duration_s: float
+    traffic: Streams
+    bulk: _BulkTimes
+    connections: tuple[PlanConnections, ...]
+    expectations: tuple[Expectation, ...]
 
 
 def build_all(path: Path, *, text: str | None = None) -> tuple[Plan, ...]:
@@ -94,43 +145,106 @@ def build(
     all errors.
     """
     written, variant = variant, with_vxlans(with_direct_cables(variant))
-    scenario = variant.scenario
     mistakes = ErrorCollector(variant)
-    names, network = _plan_devices(variant, origin or variant, mistakes, ipv6=ipv6)
-    states = _plan_states(written, origin or variant, ipv6=ipv6) if len(mistakes) == 0 else None
+    devices = _plan_initial_state(variant, written, origin or variant, mistakes, ipv6=ipv6)
+    traffic = _plan_traffic(variant, devices, mistakes, receivers=receivers)
+    steps = _plan_steps(variant, devices, traffic, mistakes)
+    evaluation = _plan_evaluation(variant, devices.names, traffic.moments, steps, mistakes)
+    mistakes.raise_all()
+    plan = _assemble(variant, devices, traffic, steps, evaluation)
+    plan = _with_link_loads(plan, variant, devices.names, evaluation.bulk, mistakes)
+    return _with_assumptions_and_warnings(plan, variant, devices.names, steps, mistakes)
+
+
+def _plan_initial_state(
+    variant: LoadedVariant,
+    written: LoadedVariant,
+    origin: LoadedVariant,
+    mistakes: ErrorCollector,
+    *,
+    ipv6: bool,
+) -> _Devices:
+    """Plan the network before the first step. ``written`` is the variant without the generated devices."""
+    names, network = _plan_devices(variant, origin, mistakes, ipv6=ipv6)
+    states = _plan_states(written, origin, ipv6=ipv6) if len(mistakes) == 0 else None
     if states is not None:
         names, network = states.initial.names, states.initial.network
-    native_trees = plan_native_trees(scenario.network, names, network, mistakes)
+    native_trees = plan_native_trees(variant.scenario.network, names, network, mistakes)
+    return _Devices(names=names, network=network, states=states, native_trees=native_trees)
+
+
+def _plan_traffic(
+    variant: LoadedVariant, devices: _Devices, mistakes: ErrorCollector, *, receivers: bool
+) -> _Traffic:
+    """Plan the streams, the VXLANs and the tools, which share one sequence of numbers."""
+    scenario, names, network = variant.scenario, devices.names, devices.network
     moments = TimeResolver(scenario.timeline, mistakes)
-    streams_found = plan_streams(scenario.traffic, names, moments, mistakes)
+    streams = plan_streams(scenario.traffic, names, moments, mistakes)
     if not receivers:
-        streams_found = tuple(replace(stream, receivers=()) for stream in streams_found)
-    vxlans = plan_vxlans(scenario.network, names, network.switches, len(streams_found) + 1, mistakes)
-    streams_found += memberships(vxlans)
-    tools_found = plan_tools(scenario, names, moments, mistakes, len(streams_found) + 1, network.hosts)
-    check_late(scenario, tools_found, names, mistakes)
-    starting = tuple(starting_steps(scenario.network, names, network, streams_found))
-    network = disconnect_late_devices(network, names)
-    union = None if states is None else _merge_states(states, network)
-    drafts = Streams(without_late_members(streams_found, names), tools_found)
+        streams = tuple(replace(stream, receivers=()) for stream in streams)
+    vxlans = plan_vxlans(scenario.network, names, network.switches, len(streams) + 1, mistakes)
+    streams += memberships(vxlans)
+    tools = plan_tools(scenario, names, moments, mistakes, len(streams) + 1, network.hosts)
+    check_late(scenario, tools, names, mistakes)
+    return _Traffic(moments=moments, drafts=Streams(streams, tools), vxlans=vxlans)
+
+
+def _plan_steps(
+    variant: LoadedVariant, devices: _Devices, traffic: _Traffic, mistakes: ErrorCollector
+) -> _Steps:
+    """Plan the late starts, the programs and the timeline."""
+    scenario, names = variant.scenario, devices.names
+    starting = tuple(starting_steps(scenario.network, names, devices.network, traffic.drafts.all))
+    network = disconnect_late_devices(devices.network, names)
+    union = None if devices.states is None else _merge_states(devices.states, network)
+    drafts = Streams(without_late_members(traffic.drafts.all, names), traffic.drafts.tools)
     programs = tuple(plan_programs(variant, names, network.hosts, mistakes))
     images = plan_images(variant, mistakes)
-    timeline = Timeline(names, network, drafts, moments, mistakes, starting, programs, union)
-    actions = timeline.read(variant)
-    actions = with_arp_monitors(actions, network, drafts.all, scenario.duration, mistakes)
-    network = network if union is None else union.network
-    check_steps(actions, vxlans, mistakes)
-    check_ports(network.hosts, drafts.all, tools_found, timeline.joiners, mistakes)
-    expectations = Expectations(variant, names, network, moments, mistakes, programs)
-    expectations.outages = find_cluster_stops(actions)
+    timeline = Timeline(names, network, drafts, traffic.moments, mistakes, starting, programs, union)
+    actions = with_arp_monitors(timeline.read(variant), network, drafts.all, scenario.duration, mistakes)
+    if union is not None:
+        network = union.network
+    check_steps(actions, traffic.vxlans, mistakes)
+    check_ports(network.hosts, drafts.all, drafts.tools, timeline.joiners, mistakes)
+    return _Steps(
+        network=network,
+        union=union,
+        drafts=drafts,
+        programs=programs,
+        images=images,
+        timeline=timeline,
+        actions=actions,
+    )
+
+
+def _plan_evaluation(
+    variant: LoadedVariant, names: Names, moments: TimeResolver, steps: _Steps, mistakes: ErrorCollector
+) -> _Evaluation:
+    """Plan the duration, and the traffic and the expectations that end with the run."""
+    scenario, drafts = variant.scenario, steps.drafts
+    expectations = Expectations(variant, names, steps.network, moments, mistakes, steps.programs)
+    expectations.outages = find_cluster_stops(steps.actions)
     expectations.connections = plan_connections(scenario, names, moments, mistakes)
     bulk = bulk_times(scenario.traffic, moments, mistakes)
-    duration_s = _duration_s(variant, drafts, bulk, actions, expectations, mistakes)
-    streams = finish(drafts.all, duration_s, frozenset(timeline.leavers), names)
-    tools = finish_tools(drafts.tools, duration_s)
-    expected = expectations.read(Streams(streams, tools), frozenset(timeline.joiners), duration_s)
-    mistakes.raise_all()
-    plan = Plan(
+    duration_s = _duration_s(variant, drafts, bulk, steps.actions, expectations, mistakes)
+    streams = finish(drafts.all, duration_s, frozenset(steps.timeline.leavers), names)
+    traffic = Streams(streams, finish_tools(drafts.tools, duration_s))
+    expected = expectations.read(traffic, frozenset(steps.timeline.joiners), duration_s)
+    return _Evaluation(
+        duration_s=duration_s,
+        traffic=traffic,
+        bulk=bulk,
+        connections=expectations.connections,
+        expectations=expected,
+    )
+
+
+def _assemble(
+    variant: LoadedVariant, devices: _Devices, traffic: _Traffic, steps: _Steps, evaluation: _Evaluation
+) -> Plan:
+    """Combine the results of the phases, which must have found no errors."""
+    scenario, network, vxlans = variant.scenario, steps.network, traffic.vxlans
+    return Plan(
         title=scenario.scenario,
         file=variant.file,
         variant=variant.name,
@@ -139,7 +253,7 @@ def build(
         seed=scenario.seed,
         date=scenario.date.isoformat() if scenario.date else "",
         has_fixed_environment=scenario.environment == "fixed",
-        duration_s=duration_s,
+        duration_s=evaluation.duration_s,
         prefix_length=scenario.network.subnet.prefixlen,
         prefix_length6=scenario.network.subnet6.prefixlen,
         ipv6=scenario.network.ipv6,
@@ -150,28 +264,40 @@ def build(
         vxlans=vxlans,
         bonds=tuple(describe_for_labs(network.bonds, network.aggregates)),
         live_ports=tuple(network.wiring.live_ports),
-        native_trees=native_trees,
+        native_trees=devices.native_trees,
         impaired=network.impaired,
-        relayed=timeline.relayed,
-        streams=streams,
-        tools=tools,
-        connections=expectations.connections,
+        relayed=steps.timeline.relayed,
+        streams=evaluation.traffic.all,
+        tools=evaluation.traffic.tools,
+        connections=evaluation.connections,
         marks=plan_marks(scenario.traffic),
-        programs=programs,
-        images=images,
-        actions=actions,
-        expectations=expected,
+        programs=steps.programs,
+        images=steps.images,
+        actions=steps.actions,
+        expectations=evaluation.expectations,
         quirk=scenario.quirk or "",
         disconnections=network.wiring.disconnections,
-        states=() if union is None else union.recorded_states(),
+        states=() if steps.union is None else steps.union.recorded_states(),
     )
+
+
+def _with_link_loads(
+    plan: Plan, variant: LoadedVariant, names: Names, bulk: _BulkTimes, mistakes: ErrorCollector
+) -> Plan:
+    """Add the bulk flows, and the rates and carriers that links share. Raises ScenarioError."""
     plan = with_shared_rates(plan)
     if bulk:
         from multicast_harness._internal.plan.workloads.bulk import with_bulk  # noqa: PLC0415  most scenarios have no bulk flows
 
         plan = with_bulk(plan, variant, bulk, names, mistakes)
         mistakes.raise_all()
-    plan = with_shared_carriers(plan)
+    return with_shared_carriers(plan)
+
+
+def _with_assumptions_and_warnings(
+    plan: Plan, variant: LoadedVariant, names: Names, steps: _Steps, mistakes: ErrorCollector
+) -> Plan:
+    union, network, timeline = steps.union, steps.network, steps.timeline
     if union is not None:
         from multicast_harness._internal.plan.reconfiguration.findings import with_findings  # noqa: PLC0415  most scenarios have no configure steps
 
@@ -224,7 +350,7 @@ def _plan_devices(
 def _duration_s(
     variant: LoadedVariant,
     streams: Streams,
-    bulk: dict[str, tuple[float, float]],
+    bulk: _BulkTimes,
     actions: tuple[Action, ...],
     expectations: Expectations,
     mistakes: ErrorCollector,

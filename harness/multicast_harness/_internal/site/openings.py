@@ -117,24 +117,51 @@ class ChainAddress(NamedTuple):
 
     def insertion(self, match: str) -> tuple[LinuxCommand, LinuxCommand]:
         """Return the command that accepts a match at the top of the chain, and its undo command."""
+        return self.insert_rule(self._accepting_rule(match))
+
+    def insert_rule(self, rule: str) -> tuple[LinuxCommand, LinuxCommand]:
+        """Return the command that inserts a rule at the top of the chain, and its undo command."""
         if self.tool != "nft":
-            rule = (*match.split(), "-j", "ACCEPT")
-            return self.xtables("-I", *rule), self.xtables("-D", *rule)
-        place, arguments = (self.family, self.table, self.chain), nft_arguments(self.file_rule(match))
+            return self.xtables("-I", *rule.split()), self.xtables("-D", *rule.split())
+        place = (self.family, self.table, self.chain)
         return (
-            command("nft", "--echo", "--handle", "insert", "rule", *place, *arguments),
+            command("nft", "--echo", "--handle", "insert", "rule", *place, *nft_arguments(rule)),
             command("nft", "delete", "rule", *place, "handle", HANDLE),
         )
 
     def file_rule(self, match: str) -> str:
         """Return the line that accepts a match in this chain of a rule file."""
-        return f"{match} accept" if self.tool == "nft" else f"-A {self.chain} {match} -j ACCEPT"
+        return self.file_line(self._accepting_rule(match))
+
+    def file_line(self, rule: str) -> str:
+        """Return the line that adds a rule to this chain in a rule file."""
+        return rule if self.tool == "nft" else f"-A {self.chain} {rule}"
+
+    def _accepting_rule(self, match: str) -> str:
+        return f"{match} accept" if self.tool == "nft" else f"{match} -j ACCEPT"
 
     def scenario_rule(self, match: str) -> str:
         """Like ``insertion``, but return an item for the ``firewall`` of a scenario's node."""
         if self.tool == "nft":
             return f"insert rule {self.family} {self.table} {self.chain} {self.file_rule(match)}"
         return str(self.insertion(match)[0]).removeprefix("iptables ").removeprefix("ip6tables ")
+
+
+def parse_insertion(argv: Sequence[str]) -> tuple[ChainAddress, str] | None:
+    """Return the chain and the rule of a command from ``ChainAddress.insert_rule``, or else None.
+
+    The tool has no suffix such as ``-legacy``. The family is empty unless the tool is nft.
+    """
+    tool = argv[0].partition("-")[0]
+    words = [word for word in argv[1:] if word not in {"--echo", "--handle"}]
+    table = "filter"
+    if words[0] == "-t":
+        table, words = words[1], words[2:]
+    if words[:2] == ["insert", "rule"]:
+        return ChainAddress(tool, *words[2:5]), " ".join(words[5:])
+    if words[0] == "-I" and not words[2].isdecimal():
+        return ChainAddress(tool, "", table, words[1]), shlex.join(words[2:])
+    return None
 
 
 def nft_arguments(rule: str) -> list[str]:

@@ -2,6 +2,7 @@
 
 import shutil
 import subprocess
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -9,10 +10,12 @@ from multicast_harness import HarnessError, rehearse
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
+from multicast_harness._internal.workflows.needs.catalogue import QUORUM
+from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.procedures.instructions.model import Instructions
 from multicast_harness._internal.workflows.procedures.instructions.shell import MISSING_FUNCTIONS
 from multicast_harness._internal.workflows.rehearsal import runbook
-from multicast_harness._internal.workflows.rehearsal.page import format_page
+from multicast_harness._internal.workflows.rehearsal.page import RunbookTimeline, format_page
 from multicast_harness._internal.workflows.rehearsal.runbook_text import COMMANDS_NOT_RUN
 
 pytestmark = pytest.mark.slow
@@ -39,9 +42,45 @@ def test_report_opens_with_the_verdict_and_lists_the_steps_before_any_command(of
     lines = list(offered.lines())
 
     assert lines[0] == lines[-1] == offered.verdict
-    first_command = lines.index(offered.procedure.preamble.lines[0])
+    first_command = lines.index(COMMANDS_NOT_RUN)
     for step in offered.procedure.steps:
         assert f"  {step.number}. {step.text}" in lines[:first_command]
+
+
+def test_text_and_page_have_the_steps_before_the_shell_functions(offered):
+    last_step = offered.procedure.steps[-1]
+    for output in ("\n".join(offered.lines()), format_page(offered)):
+        assert output.rindex(last_step.text) < output.index("await() {")
+
+
+def state_at(bands, position):
+    """Return the state of the last band that is painted at a position."""
+    return [band.state for band in bands if band.x <= position < band.x + band.width][-1]
+
+
+def test_chart_shows_a_predicted_fencing_only_for_its_node_and_step(offered):
+    timeline = RunbookTimeline(offered.runbook)
+    (_, safe), (_, unsafe) = timeline.columns
+
+    assert {state_at(bands, safe.x) for bands in timeline.lanes.values()} == {"healthy"}
+    states = [state_at(timeline.lanes[title], unsafe.x + 1) for title in ("hv1", "hv2", "hv3", "quorum")]
+    assert states == ["fenced", "healthy", "healthy", "broken"]
+
+
+def test_chart_shows_a_repaired_need_as_broken_until_the_nodes_have_quorum(offered):
+    start, repair = offered.procedure.trial.results[:2]
+    broken = {name: replace(need, health=Health.BROKEN) for name, need in start.needs.items()}
+    middle_s = (repair.slot.at_s + repair.slot.end_s) / 2
+    repair = replace(
+        repair, inquorate={node: [(repair.slot.at_s, middle_s)] for node in ("hv1", "hv2", "hv3")}
+    )
+    trial = replace(offered.procedure.trial, results=(replace(start, needs=broken), repair))
+
+    lanes = RunbookTimeline(runbook.Runbook.of("Repair", trial, {}, is_end_state_sound=True)).lanes
+
+    for title in ("hv1", start.needs[QUORUM].title, start.needs["link0"].title):
+        assert state_at(lanes[title], 250) in {"broken", "inquorate"}
+        assert state_at(lanes[title], 750) == "healthy"
 
 
 def test_text_and_page_state_that_the_commands_were_not_run(offered):

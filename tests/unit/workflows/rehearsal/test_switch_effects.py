@@ -10,6 +10,7 @@ from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.procedures.instructions.model import CommandKind
 from multicast_harness._internal.workflows.procedures.instructions.path_checks import interrupted_cards
+from multicast_harness._internal.workflows.rehearsal.runbook_text import split_checks
 
 from support.sites import switch_effect_sites as sites
 from support.sites.switch_effect_sites import BOND, JUMBO, SINGLE, catalyst, nexus, routeros
@@ -96,6 +97,8 @@ def test_junos_mtu_restarts_one_port_in_each_step_and_is_confirmed_after_the_che
     *_, host_check, confirmation = instructions.checks
     assert host_check.kind is CommandKind.SHELL
     assert confirmation.lines[-1] == lines_of(instructions.undo)[-1] == "commit and-quit"
+    checks, commits = split_checks(result.runbook.steps[0])
+    assert (checks[-1], commits) == (host_check, [confirmation])
 
 
 def test_each_routeros_l2mtu_command_restarts_all_links(predict):

@@ -274,9 +274,9 @@ def _write_page(html: Path | None, results: Results) -> None:
     if html is not None:
         from multicast_harness._internal.reporting.html import target  # noqa: PLC0415  needed only with --html
         from multicast_harness._internal.reporting.html.report import report_for_outcomes  # noqa: PLC0415
-        from multicast_harness._internal.workflows.advice import _declared_advice  # noqa: PLC0415
+        from multicast_harness._internal.workflows.advice import declared_advice  # noqa: PLC0415
 
-        target.write(report_for_outcomes(results.outcomes, _declared_advice), html, option="--html")
+        target.write(report_for_outcomes(results.outcomes, declared_advice), html, option="--html")
         click.echo(f"report: {html}", err=True)
 
 

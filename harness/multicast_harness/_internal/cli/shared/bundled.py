@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import os
+import re
 import sys
+from contextlib import redirect_stdout
 from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import Any, TextIO
 
 import click
 
@@ -44,7 +46,38 @@ def find_bundled_copy(path: Path) -> Path | None:
     if context.params.get("strict") is True or (is_suite and _is_ci()):
         raise click.UsageError(f"{problem}; to use the bundled copy, specify its full path: {found}")
     context.find_root().call_on_close(partial(_print_last, note))
+    if path.parts[0] == "examples":
+        _shorten_example_paths(context)
     return found
+
+
+def _shorten_example_paths(context: click.Context) -> None:
+    """Make a running command print the bundled example sites as the user has named them."""
+    if context.parent is not None and not isinstance(sys.stdout, _ShortExamplePaths):
+        context.find_root().with_resource(redirect_stdout(_ShortExamplePaths(sys.stdout, context)))
+
+
+class _ShortExamplePaths:
+    """A text stream that replaces the folder of the bundled example sites with ``examples``.
+
+    JSON and the values of ``--accept`` keep their full paths, because programs use them to find the files.
+    """
+
+    def __init__(self, stream: TextIO, context: click.Context) -> None:
+        self._stream = stream
+        self._context = context
+        self._folder = re.compile(rf"(?<!--accept ){re.escape(str(shipped.folder('examples')))}(?=[/\\])")
+
+    def write(self, text: str) -> int:
+        is_json = self._context.params.get("wants_json")
+        self._stream.write(text if is_json else self._folder.sub("examples", text))
+        return len(text)
+
+    def flush(self) -> None:
+        self._stream.flush()
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._stream, name)
 
 
 def _is_ci() -> bool:

@@ -26,10 +26,12 @@ _LEGEND = {
     "querier": "the switch knows a querier",
     "all": "the node receives all datagrams",
     "some": "receives some",
+    "unicast-only": "receives unicast, but no multicast",
     "nothing": "receives none",
     "whole": "quorum",
     "partial": "quorum, but members are missing",
     "inquorate": "no quorum",
+    "fenced": "would be fenced",
     "undecided": "quorum unknown",
     "stopped": "not running",
     "starting": "starting",
@@ -127,10 +129,12 @@ def membership_section(
     size: int,
     axis: Axis,
     pauses: Iterable[tuple[str, float, float]] = (),
+    fenced: Iterable[tuple[str, float]] = (),
 ) -> Section:
     """Return one track per node with its membership and quorum in a cluster of ``size`` nodes.
 
     ``pauses`` holds the node, the start and the end of each period in which no message is delivered.
+    ``fenced`` holds each node that would be fenced, with the time from which its quorum no longer counts.
     """
     bands: dict[str, list[Band]] = defaultdict(list)
     by_host: dict[str, list[MembershipSpan]] = defaultdict(list)
@@ -138,6 +142,8 @@ def membership_section(
         by_host[span.host].append(span)
     for host in sorted(by_host, key=natural_sort_key):
         bands[host] += _node_bands(merge_spans(by_host[host]), size, axis)
+    for host, from_s in fenced:
+        bands[host] = list(_with_fencing(bands[host], axis.place(from_s)))
     for host, from_s, until_s in pauses:
         bands[host].append(axis.band("paused", from_s, until_s, text=_LEGEND["paused"]))
     tracks = [
@@ -163,6 +169,20 @@ def _node_bands(spans: Sequence[MembershipSpan], size: int, axis: Axis) -> Itera
             band = _membership_band(span, size, axis)
             yield replace(band, name="starting") if is_start else band
         started_s = -math.inf if run[-1].is_running else run[-1].end_s
+
+
+def _with_fencing(bands: Iterable[Band], fenced_x: float) -> Iterator[Band]:
+    """Yield a node's bands, in which each period of quorum after a position is shown as fenced."""
+    for band in bands:
+        end_x = band.x + band.width
+        if band.name not in {"whole", "partial"} or end_x <= fenced_x:
+            yield band
+            continue
+        start_x = max(band.x, fenced_x)
+        if band.x < start_x:
+            yield replace(band, width=round(start_x - band.x, _DECIMALS))
+        label, width = _LEGEND["fenced"], round(end_x - start_x, _DECIMALS)
+        yield Band(name="fenced", x=start_x, width=width, label=label, text=f"{label}; otherwise {band.text}")
 
 
 def _membership_band(span: MembershipSpan, size: int, axis: Axis) -> Band:

@@ -34,6 +34,8 @@ from multicast_harness._internal.reporting.timeline.model import (
 )
 
 _NAMES = {Reception.ALL: "all", Reception.SOME: "some", Reception.NOTHING: "nothing"}
+_Pattern = tuple[bool, tuple[ReceptionInterval, ...]]
+"""Whether a stream is unicast, and its reception from one sender."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -61,7 +63,12 @@ def timeline_of(story: RunTimeline, picture: Diagram) -> Timeline:
         tracks.insert(0, drawn.track(Lane(name="", title="whole network", kind=LaneKind.SWITCH)))
     clusters = tuple(
         membership_section(
-            f'Membership and quorum of "{cluster.name}"', cluster.spans, cluster.size, axis, cluster.pauses
+            f'Membership and quorum of "{cluster.name}"',
+            cluster.spans,
+            cluster.size,
+            axis,
+            cluster.pauses,
+            cluster.fenced,
         )
         for cluster in story.clusters
     )
@@ -88,9 +95,9 @@ class _TrackBuilder:
         self._known: dict[str, list[StateInterval]] = defaultdict(list)
         for known in story.known:
             self._known[lane_of.get(known.switch, known.switch)].append(known)
-        self._receptions: dict[str, dict[tuple[ReceptionInterval, ...], None]] = defaultdict(dict)
+        self._receptions: dict[str, dict[_Pattern, None]] = defaultdict(dict)
         for pair in story.pairs:
-            self._receptions[pair.receiver][pair.spans] = None
+            self._receptions[pair.receiver][pair.is_unicast, pair.spans] = None
 
     def track(self, lane: Lane) -> Track:
         return Track(
@@ -110,23 +117,35 @@ class _TrackBuilder:
                 and (fact is SwitchStateKind.QUERIER or not self._groups or known.what in self._groups)
             )
             yield from (self._axis.band(name, *span) for span in merged(spans))
-        for from_s, until_s, reception in _combined_reception(tuple(self._receptions.get(lane, ()))):
-            yield self._axis.band(_NAMES[reception], from_s, until_s)
+        for from_s, until_s, name in _combined_reception(tuple(self._receptions.get(lane, ()))):
+            yield self._axis.band(name, from_s, until_s)
 
 
-def _combined_reception(
-    patterns: tuple[tuple[ReceptionInterval, ...], ...],
-) -> Iterator[tuple[float, float, Reception]]:
-    """Yield the intervals of a receiver's overall reception, combining its reception from all senders."""
-    moments = sorted({at_s for spans in patterns for span in spans for at_s in (span.from_s, span.until_s)})
-    last: tuple[float, float, Reception] | None = None
+def _reception_name(patterns: tuple[_Pattern, ...], at_s: float) -> str:
+    """Return the band for a receiver's reception at one time, or an empty string without traffic."""
+    receptions, of_multicast = set(), set()
+    for is_unicast, spans in patterns:
+        for span in spans:
+            if span.from_s <= at_s < span.until_s and span.reception is not Reception.NOT_JUDGED:
+                receptions.add(span.reception)
+                if not is_unicast:
+                    of_multicast.add(span.reception)
+    if len(receptions) <= 1:
+        return _NAMES[receptions.pop()] if receptions else ""
+    # Probes and clusters also send unicast, which must not make a total loss of multicast look partial.
+    return "unicast-only" if of_multicast == {Reception.NOTHING} else _NAMES[Reception.SOME]
+
+
+def _combined_reception(patterns: tuple[_Pattern, ...]) -> Iterator[tuple[float, float, str]]:
+    """Yield the intervals of a receiver's overall reception from all senders, with their bands' names."""
+    moments = sorted(
+        {at_s for _, spans in patterns for span in spans for at_s in (span.from_s, span.until_s)}
+    )
+    last: tuple[float, float, str] | None = None
     for from_s, until_s in pairwise(moments):
-        receptions = {
-            span.reception for spans in patterns for span in spans if span.from_s <= from_s < span.until_s
-        } - {Reception.NOT_JUDGED}
-        if not receptions:
+        reception = _reception_name(patterns, from_s)
+        if not reception:
             continue
-        reception = receptions.pop() if len(receptions) == 1 else Reception.SOME
         if last is not None and last[1:] == (from_s, reception):
             last = (last[0], until_s, reception)
             continue

@@ -10,7 +10,11 @@ from multicast_harness._internal.analysis.explanation import Explanation, explai
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import ClusterLink
 from multicast_harness._internal.analysis.verdicts.availability import SETTLING_S, Availability, Pause
-from multicast_harness._internal.analysis.verdicts.fencing import assess_cluster, format_length
+from multicast_harness._internal.analysis.verdicts.fencing import (
+    ClusterAssessment,
+    assess_cluster,
+    format_length,
+)
 from multicast_harness._internal.analysis.verdicts.judge import judge_history
 from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
 from multicast_harness._internal.analysis.verdicts.phrases import elapsed
@@ -38,15 +42,24 @@ def cluster_timelines(history: History) -> Iterator[tuple[ClusterTimeline, Verdi
         observed = Availability(history, cluster)
         spans = tuple(span for node in cluster.hosts for span in merge_spans(_spans(observed, node)))
         pauses = observed.pauses_between(0.0, observed.end_s)
-        impact, verdict = _Outage(observed, spans, pauses).describe()
+        fencing = None if cluster.fencing is None else assess_cluster(history, cluster)
+        impact, verdict = _Outage(observed, spans, pauses, fencing).describe()
         timeline = ClusterTimeline(
             name=cluster.name,
             size=len(cluster.hosts),
             spans=spans,
             pauses=tuple((pause.node, pause.from_s, pause.until_s) for pause in pauses),
             impact=impact,
+            fenced=_predicted_fencing(fencing),
         )
         yield timeline, verdict
+
+
+def _predicted_fencing(fencing: ClusterAssessment | None) -> tuple[tuple[str, float], ...]:
+    """Return each node that would be fenced, with the start of its outage. Real fencing stops the node."""
+    if fencing is None or fencing.is_observed:
+        return ()
+    return tuple((found.node, found.from_s or 0.0) for found in fencing.nodes if found.node in fencing.fenced)
 
 
 def _spans(observed: Availability, node: str) -> Iterator[MembershipSpan]:
@@ -74,9 +87,14 @@ class _Outage:
     """Finds a cluster's most severe outage: a loss of quorum, a split, or a delivery pause."""
 
     def __init__(
-        self, observed: Availability, spans: Sequence[MembershipSpan], pauses: Sequence[Pause]
+        self,
+        observed: Availability,
+        spans: Sequence[MembershipSpan],
+        pauses: Sequence[Pause],
+        fencing: ClusterAssessment | None,
     ) -> None:
         self._observed = observed
+        self._assessment = fencing
         self._cluster = observed.cluster
         self._starts = [on_s for periods in observed.running.values() for on_s, _ in periods]
         self._joining_s = max(_BRIEF_S, _JOIN_TOKENS * self._cluster.token_s)
@@ -153,9 +171,9 @@ class _Outage:
         return text, replace(self._at_end(), longest_pause_s=(0.0, _BRIEF_S / 2))
 
     def _fencing(self) -> str:
-        if self._cluster.fencing is None:
+        found = self._assessment
+        if found is None:
             return ""
-        found = assess_cluster(self._observed.history, self._cluster)
         if found.fenced:
             verb = "would be" if not found.is_observed else "was" if len(found.fenced) == 1 else "were"
             return f"{format_names(found.fenced)} {verb} fenced"

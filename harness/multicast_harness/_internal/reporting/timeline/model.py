@@ -128,6 +128,7 @@ class Pair:
     sender: str
     receiver: str
     spans: tuple[ReceptionInterval, ...]
+    is_unicast: bool = False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -135,7 +136,8 @@ class ClusterTimeline:
     """The membership and quorum of each of a cluster's ``size`` nodes over time.
 
     ``pauses`` holds the node, the start and the end of each period in which no message is delivered.
-    ``impact`` is a sentence about the worst outage, and is empty if there was none.
+    ``impact`` is a sentence about the worst outage, and is empty if there was none. ``fenced`` holds each
+    node that would be fenced but keeps running, with the start of the outage that causes the fencing.
     """
 
     name: str
@@ -143,6 +145,7 @@ class ClusterTimeline:
     spans: tuple[MembershipSpan, ...]
     pauses: tuple[tuple[str, float, float], ...]
     impact: str
+    fenced: tuple[tuple[str, float], ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

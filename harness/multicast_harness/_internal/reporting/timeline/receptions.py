@@ -88,8 +88,14 @@ def _tool_pairs(history: History) -> Iterator[Pair]:
                 ]
                 if receiver != sender and parts:
                     name, group = _names(plan, stream, receiver)
-                    spans = _spans(stream, parts)
-                    yield Pair(stream=name, group=group, sender=sender, receiver=receiver, spans=spans)
+                    yield Pair(
+                        stream=name,
+                        group=group,
+                        sender=sender,
+                        receiver=receiver,
+                        spans=_spans(stream, parts),
+                        is_unicast=stream.cast is Cast.UNICAST,
+                    )
 
 
 def _requests(history: History, tool: int, stream: PlanStream, receiver: str, sender: str) -> Spans:
@@ -123,7 +129,14 @@ def _stream_pairs(history: History) -> Iterator[Pair]:
             if (spans := known.get(key)) is None:
                 spans = known[key] = _spans(stream, pair.parts)
             name, group = names[pair.receiver]
-            yield Pair(stream=name, group=group, sender=pair.sender, receiver=pair.receiver, spans=spans)
+            yield Pair(
+                stream=name,
+                group=group,
+                sender=pair.sender,
+                receiver=pair.receiver,
+                spans=spans,
+                is_unicast=stream.cast is Cast.UNICAST,
+            )
 
 
 def _spans(stream: PlanStream, parts: Iterable[Part]) -> tuple[ReceptionInterval, ...]:

@@ -11,7 +11,7 @@ from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.service_files import firewalld_item
 from multicast_harness._internal.ingest.rule_files import rule_files
 from multicast_harness._internal.site.firewall import RuleLine, parse_rule_lines
-from multicast_harness._internal.site.openings import Manager
+from multicast_harness._internal.site.openings import ChainAddress, Manager, parse_insertion
 from multicast_harness._internal.site.ufw_files import UFW_FILES, first_chain
 from multicast_harness._internal.workflows.planned.files import NoPatchError, PlannedFiles, device_path
 from multicast_harness._internal.workflows.planned.network_settings import Argv
@@ -36,23 +36,15 @@ def is_firewall_file(path: str) -> bool:
 
 def patch_rule_file(files: PlannedFiles, host: str, argv: Argv) -> None:
     """Add the rule that an nft or iptables command inserts to the file of its chain. Raises NoPatchError."""
-    tool = argv[0].partition("-")[0]
-    words = [word for word in argv[1:] if word not in {"--echo", "--handle"}]
-    table = "filter"
-    if words[0] == "-t":
-        table, words = words[1], words[2:]
-    if words[:2] == ["insert", "rule"]:
-        family, table, chain = words[2:5]
-        added = " ".join(words[5:])
-    elif words[0] == "-I" and not words[2].isdecimal():
-        family, chain = "", words[1]
-        added = f"-A {chain} {shlex.join(words[2:])}"
-    else:
+    insertion = parse_insertion(argv)
+    if insertion is None:
         raise NoPatchError(f"no file setting is known for `{shlex.join(argv)}`")
+    address, added = insertion
+    tool, family, table, chain = address
     is_filter = tool in UFW_FILES and table == "filter"
     direction = _UFW_DIRECTION.fullmatch(chain.lower())
     if is_filter and direction and _ufw_file(files, host, tool):
-        _patch_ufw_file(files, host, tool, direction[1], shlex.join(words[2:]))
+        _patch_ufw_file(files, host, tool, direction[1], added)
         return
     for manager in Manager:
         if manager.owns_any([table, chain]):
@@ -62,7 +54,7 @@ def patch_rule_file(files: PlannedFiles, host: str, argv: Argv) -> None:
         rules = parse_rule_lines(tool, lines)
         own = [rule for rule in rules if rule.place == (family or rule.family, table, chain)]
         if own:
-            files.update(member, "\n".join(_insert_first(lines, own, added)), host)
+            files.update(member, "\n".join(_insert_first(lines, own, address.file_line(added))), host)
             return
     raise NoPatchError(f"no file in the input loads the {tool} chain {chain} of {host}")
 
@@ -98,7 +90,8 @@ def _patch_ufw_file(files: PlannedFiles, host: str, tool: str, direction: str, r
     own = [line for line in parse_rule_lines(tool, lines) if line.place[1:] == ("filter", chain)]
     if member is None or not own:
         raise NoPatchError(f"the input lacks {UFW_FILES[tool]} of {host}; run mcast collect again")
-    files.update(member, "\n".join(_insert_first(lines, own, f"-A {chain} {rule}")), host)
+    added = ChainAddress(tool, "", "filter", chain).file_line(rule)
+    files.update(member, "\n".join(_insert_first(lines, own, added)), host)
 
 
 def _rule_files(files: PlannedFiles, host: str, tool: str) -> list[Member]:

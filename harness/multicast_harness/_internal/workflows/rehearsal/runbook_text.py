@@ -1,7 +1,8 @@
 """Format a runbook as text.
 
 Commands begin in the first column and are never wrapped, so that they can be pasted as they are. The way back
-follows the last step, so that the operator does not paste it together with a step.
+follows the last step, so that the operator does not paste it together with a step. The shell functions
+come last, so that the runbook opens with the change.
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ from multicast_harness._internal.terminal import wrap_lines
 from multicast_harness._internal.text import count, join_names
 from multicast_harness._internal.workflows.procedures.instructions.model import CommandBlock, CommandKind
 from multicast_harness._internal.workflows.procedures.instructions.shell import Preamble
+from multicast_harness._internal.workflows.procedures.instructions.switches import confirmations
 from multicast_harness._internal.workflows.rehearsal.runbook import Runbook, RunbookStep
 
 COMMANDS_NOT_RUN = "These commands were not run on any device, so review them before you enter them."
@@ -65,16 +67,14 @@ def _effect_lines(step: RunbookStep) -> Iterator[str]:
 
 
 def procedure_lines(runbook: Runbook, width: int | None) -> Iterator[str]:
-    """Yield the commands of all steps, and then those of the way back. ``width`` applies to the prose."""
+    """Yield the steps, the way back and the shell functions. ``width`` applies to the prose."""
     steps = runbook.steps
     if steps:
         yield from wrap_lines(("", COMMANDS_NOT_RUN), width)
-    if block := runbook.preamble_block:
-        yield ""
-        yield f"== {PREAMBLE_TITLE} for {join_names(block.devices)} =="
-        yield from wrap_lines([PREAMBLE_NOTE], width)
-        yield ""
-        yield from block.lines
+    functions = runbook.preamble_block
+    if functions:
+        hosts = join_names(functions.devices)
+        yield from wrap_lines([f"Before step 1, paste the shell functions at the end on {hosts}."], width)
     for step in steps:
         yield ""
         yield from step_lines(step, f"Step {step.number} of {len(steps)}", width, runbook.preamble)
@@ -86,6 +86,12 @@ def procedure_lines(runbook: Runbook, width: int | None) -> Iterator[str]:
     if steps:
         yield ""
         yield from _way_back_lines(runbook, width)
+    if functions:
+        yield ""
+        yield f"== {PREAMBLE_TITLE} for {join_names(functions.devices)} =="
+        yield from wrap_lines([PREAMBLE_NOTE], width)
+        yield ""
+        yield from functions.lines
 
 
 def step_lines(
@@ -95,7 +101,21 @@ def step_lines(
     yield f"== {label}: {step.text} =="
     yield from wrap_lines(_effect_lines(step), width)
     yield from _block_lines(step.commands, "On", width, preamble)
-    yield from _block_lines(step.instructions.checks, f"After {step.wait_s} s, check on", width, preamble)
+    checks, commits = split_checks(step)
+    yield from _block_lines(checks, f"After {step.wait_s} s, check on", width, preamble)
+    yield from _block_lines(commits, "Confirm the change on", width, preamble)
+
+
+def split_checks(step: RunbookStep) -> tuple[list[CommandBlock], list[CommandBlock]]:
+    """Return the checks of a step, and the final commits that keep its changes if the checks pass."""
+    blocks = step.instructions.checks
+    if not blocks:
+        return [], []
+    commits = {block.lines for block in confirmations(step.result.slot.transition)}
+    return (
+        [block for block in blocks if block.lines not in commits],
+        [block for block in blocks if block.lines in commits],
+    )
 
 
 def _way_back_lines(runbook: Runbook, width: int | None) -> Iterator[str]:

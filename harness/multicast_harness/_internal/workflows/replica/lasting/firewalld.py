@@ -11,8 +11,14 @@ from multicast_harness._internal.net.protocols.firewall.conditions import Field,
 from multicast_harness._internal.net.protocols.firewall.rules import Action
 from multicast_harness._internal.site.firewall import RuleLine
 from multicast_harness._internal.site.lab_rules import OWNER_MARK
-from multicast_harness._internal.site.linux_commands import HANDLE, command
-from multicast_harness._internal.site.openings import SAFE_NAME, Opening, firewalld_commands, zone_move
+from multicast_harness._internal.site.linux_commands import command
+from multicast_harness._internal.site.openings import (
+    SAFE_NAME,
+    ChainAddress,
+    Opening,
+    firewalld_commands,
+    zone_move,
+)
 from multicast_harness._internal.workflows.replica.kernel_state.model import (
     DeviceChange,
     Exemption,
@@ -165,12 +171,10 @@ def _apply_zone_rules(
 def _temporary_chain(chain: str, rules: Sequence[str], jump: str, first: RuleLine) -> DeviceChange:
     """Return the change that creates a chain, and inserts a ``jump`` to it before the ``first`` rule."""
     body = "{ " + "; ".join(rules) + "; }"
-    commands = (
-        command("nft", "add", "chain", *_TABLE, chain, body),
-        command("nft", "--echo", "--handle", "insert", "rule", *first.place, f"{jump} {chain}"),
-    )
+    insertion, deletion = ChainAddress("nft", *first.place).insert_rule(f"{jump} {chain}")
+    commands = (command("nft", "add", "chain", *_TABLE, chain, body), insertion)
     undo = (
-        command("nft", "delete", "rule", *first.place, "handle", HANDLE),
+        deletion,
         command("nft", "flush", "chain", *_TABLE, chain),
         command("nft", "delete", "chain", *_TABLE, chain),
     )
