@@ -32,7 +32,7 @@ def test_text_names_a_bundled_example_as_it_was_typed_and_json_gives_its_full_pa
 
     text, data = mcast("read", typed), mcast("read", typed, "--json")
 
-    assert f" {typed}:" in text.out
+    assert text.out.startswith(typed)
     assert full not in text.out
     assert full in text.err
     assert full in data.out

@@ -48,9 +48,8 @@ def test_report_opens_with_the_verdict_and_lists_the_steps_before_any_command(of
 
 
 def test_text_and_page_have_the_steps_before_the_shell_functions(offered):
-    last_step = offered.procedure.steps[-1]
     for output in ("\n".join(offered.lines()), format_page(offered)):
-        assert output.rindex(last_step.text) < output.index("await() {")
+        assert output.rindex(MISSING_FUNCTIONS) < output.index("await() {")
 
 
 def state_at(bands, position):
