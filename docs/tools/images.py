@@ -84,6 +84,15 @@ def screenshot_watch(run_folder: Path, at_s: float, image: Path) -> None:
     image.write_text("".join(f"{line.rstrip()}\n" for line in svg.splitlines() if line.strip()), "utf-8")
 
 
+def screenshot_readme_failure(browser: str, folder: Path, image: Path) -> None:
+    """Run the commands of the README's failing test, and save the top of its report."""
+    readme = (ROOT / "README.md").read_text(encoding="utf-8")
+    edit, test = re.findall(r"^ {4}\$ (.* failing\.scenario\.yaml.*)$", readme, re.MULTILINE)
+    run(folder, "sh", "-c", edit)
+    run(folder, sys.executable, "-m", *test.split(), expected=ExitCode.FAILED)
+    screenshot_page(browser, folder / "report.html", 860, image)
+
+
 def main() -> None:
     """Generate all images."""
     browser = shutil.which("chromium") or shutil.which("chromium-browser") or shutil.which("google-chrome")
@@ -104,6 +113,7 @@ def main() -> None:
         mcast(run_folder, "report", ".", "-o", "report.html")
         screenshot_page(browser, run_folder / "report.html", 1200, IMAGES / "report.png")
         screenshot_watch(run_folder, 280.0, IMAGES / "watch.svg")
+        screenshot_readme_failure(browser, folder, IMAGES / "failure.png")
         inputs = map(str, sorted((ROOT / "examples" / "support-case").iterdir()))
         mcast(folder, "diagnose", *inputs, "--html", "case.html", expected=ExitCode.FAILED)
         screenshot_page(browser, folder / "case.html", 1165, IMAGES / "case.png")

@@ -7,7 +7,7 @@ from support.processes.transcripts import follow
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("user-programs")]
 
 EXIT_CODES = {
-    "README.md": [0, 1, 0],
+    "README.md": [0, 0, 1, 1, 0],
     "docs/guides/tutorial.md": [1, 0, 0, 1, 0],
     "docs/guides/diagnosing.md": [1, 0],
     "docs/guides/rehearsing.md": [1, 1],

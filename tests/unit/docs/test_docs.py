@@ -203,5 +203,7 @@ def test_the_example_of_the_python_api_runs(tmp_path, monkeypatch, capsys):
 @pytest.mark.slow
 def test_documented_scenario_count_is_current():
     page = (ROOT / "docs/reference/performance.md").read_text(encoding="utf-8")
-    count = sum(len(load(path).variants) for path in files([ROOT / "scenarios"]))
+    paths = list(files([ROOT / "scenarios"]))
+    assert f"the {len(paths)} scenarios" in page
+    count = sum(len(load(path).variants) for path in paths)
     assert f"{count} passed" in page

@@ -16,6 +16,7 @@ pytestmark = pytest.mark.usefixtures("warm_python")
 TUTORIAL = "docs/guides/tutorial.md"
 SUPPORT_REQUEST = Path(__file__).parents[1] / "ingest/outputs/samples/mail.txt"
 EXIT_CODES = {
+    "README.md": [0, 1, 1],
     "docs/guides/audit.md": [1],
     "docs/guides/check-change.md": [0, 0, 0, 1],
     "docs/guides/explain.md": [1],

@@ -12,6 +12,8 @@ from multicast_harness._internal.net.wire import ethernet, ipv4
 from multicast_harness._internal.net.wire.membership import Query, Report
 from multicast_harness._internal.net.wire.pcap import PcapWriter
 
+from support.processes.transcripts import matches
+
 DOCUMENT = Path(__file__).parents[3] / "docs/guides/listening.md"
 GROUP = ip_address("239.192.3.20")
 SHOWN = re.compile(r"^ {4}\$ mcast listen (.*)\n((?: {4}.*\n|\n)+)", re.MULTILINE)
@@ -58,4 +60,4 @@ def test_stopped_querier_transcript_matches_output(tmp_path, monkeypatch, capsys
     arguments, shown = SHOWN.search(DOCUMENT.read_text(encoding="utf-8")).groups()
     monkeypatch.chdir(tmp_path)
     assert main(arguments.split()) == 0
-    assert capsys.readouterr().out == textwrap.dedent(shown).rstrip("\n") + "\n"
+    assert matches(textwrap.dedent(shown).rstrip("\n") + "\n", capsys.readouterr().out)
