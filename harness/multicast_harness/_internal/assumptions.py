@@ -99,6 +99,8 @@ class AssumptionCode(StrEnum):
     TREE_RECONVERGENCE = "tree-reconvergence", AssumptionKind.NOT_MODELLED
     BOND_BALANCING = "bond-balancing", AssumptionKind.NOT_MODELLED
     HOST_LOAD = "host-load", AssumptionKind.NOT_MODELLED
+    KEPT_SETTING = "kept-setting", AssumptionKind.NOT_MODELLED
+    UNCHECKED_ADDRESS = "unchecked-address", AssumptionKind.NOT_MODELLED
 
     GENERIC_TRAFFIC = "generic-traffic", AssumptionKind.STAND_IN
     GENERIC_DISCOVERY = "generic-discovery", AssumptionKind.STAND_IN

@@ -270,3 +270,20 @@ def test_ordinary_user_runs_an_image_that_specifies_another_user(project, backen
     arguments = ("run", "a.scenario.yaml", "--allow-programs", "--backend", backend)
     command = another_user.command(user, code, *arguments, sees=tmp_path)
     assert subprocess.run(command, env=environment, check=False, timeout=300).returncode == ExitCode.PASSED
+
+
+@pytest.mark.parametrize("is_shutdown", [False, True])
+def test_command_of_an_image_gets_its_stop_signal(project, tmp_path, is_shutdown):
+    script = "trap 'echo stopping; exit 0' USR1; echo ready; while :; do sleep 1 & wait; done"
+    config = {"Cmd": ["sh", "-c", script], "Env": ["PATH=/bin"], "StopSignal": "SIGUSR1"}
+    write_archive(project / "signal.tar", [program_layer("sh", "sleep")], config)
+    (project / "signal.scenario.yaml").write_text(NETWORK.replace("app.tar", "signal.tar"))
+    with open_lab("signal.scenario.yaml", backend="netns", directory=project, folder=tmp_path) as lab:
+        program = lab.nodes["web"].start()
+        program.wait_for("ready", within=10)
+        if is_shutdown:
+            lab.do(shutdown="web")
+        else:
+            assert program.stop() == 0
+        assert program.wait_for("stopping", within=10).text == "stopping"
+        assert "image" not in {assumption.code for assumption in lab.assumptions}

@@ -9,6 +9,7 @@ from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.engine.images import preparation
 from multicast_harness._internal.engine.images.prepared import PreparedImage
 from multicast_harness._internal.engine.netns.network.limits import refusals
+from multicast_harness._internal.engine.runner.container_limits import container_assumptions, planned_uses
 from multicast_harness._internal.engine.runner.images import prepare_images
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.plan.build import build_all
@@ -112,3 +113,29 @@ def test_lab_rejects_only_pacemaker_with_an_image(kind, is_rejected):
         SCENARIO.replace("tool: system", f"tool: system, fencing: {{policy: {kind}, tool: system}}")
     )
     assert bool(refusals(plan, virtual_time=True)) is is_rejected
+
+
+@pytest.mark.parametrize(("suite", "is_assumed"), [("bookworm", False), ("stable", True)])
+def test_moving_debian_suite_is_an_assumption(suite, is_assumed):
+    plan = plan_of(SCENARIO.replace("bookworm", suite))
+    assert (AssumptionCode.IMAGE_TAG in {assumption.code for assumption in plan.assumptions}) is is_assumed
+
+
+@pytest.mark.parametrize(
+    ("settings", "program", "step", "is_assumed"),
+    [
+        ({}, "on: n2", "", False),
+        ({"has_health_check": True}, "on: n1", "", True),
+        ({"volumes": ("/data",)}, "on: n1", "", False),
+        ({"volumes": ("/data",)}, "on: n2", "", True),
+        ({"volumes": ("/data",)}, "on: n2, private: /data", "", False),
+        ({"command": ("/sbin/init",)}, "on: n1", "", True),
+        ({}, "on: n1", "{at: 2s, shutdown: n1}, ", True),
+        ({"command": ("/tini", "/app")}, "on: n1", "{at: 2s, shutdown: n1}, ", False),
+    ],
+)
+def test_difference_from_a_container_is_an_assumption_where_it_matters(settings, program, step, is_assumed):
+    image = replace(PreparedImage(root=Path("/"), digest="sha256:0", command=("/app",)), **settings)
+    plan = plan_of(SCENARIO.replace("timeline: [", f"programs: {{app: {{{program}}}}}\ntimeline: [{step}"))
+    assumptions = container_assumptions(plan, {"old": image, "new": image}, planned_uses(plan))
+    assert any(assumptions) is is_assumed

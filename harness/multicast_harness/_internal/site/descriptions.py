@@ -17,7 +17,7 @@ INTERFACE = re.compile(
     r"(?<![A-Za-z0-9.])(?:en[opsx]\d[a-z0-9]*|enx[0-9a-f]{12}|(?:eth|em|nic|bond|p\d+p)\d+)(?![A-Za-z0-9])"
 )
 """Matches the usual names of a Linux host's network cards and bonds."""
-UPSTREAM = re.compile(
+_UPSTREAM = re.compile(
     r"(?<![a-z])(?:gateway|gw|router|rtr|firewall|fw|(?:pf|opn)sense|uplink|upstream|core|spine)(?![a-z])",
     re.I,
 )
@@ -83,6 +83,16 @@ def link_labels(number: int) -> tuple[str, ...]:
     for kind in ("ring", "link"):
         labels += (f"{kind}{separator}{number}" for separator in ("", " ", "-", "_"))
     return tuple(labels)
+
+
+def is_upstream(description: str) -> bool:
+    """Return whether a port is described as leading to a router, or towards the rest of the network."""
+    return _UPSTREAM.search(description) is not None
+
+
+def may_describe_other_device(description: str, nodes: Iterable[str]) -> bool:
+    """Return whether a description neither marks a port as spare nor names one of some nodes."""
+    return not SPARE.match(description) and not any(contains_name(description, node) for node in nodes)
 
 
 def is_controller(text: str) -> bool:

@@ -11,6 +11,7 @@ from multicast_harness._internal.site.tree_settings import INHERITED, Edge, Tree
 USUAL_ROOT_TIMERS = "a root bridge outside the input is assumed to have at most the default forward delay"
 FORWARD_DELAY_S, MAX_AGE_S = 15.0, 20.0
 """The default timers of IEEE 802.1D, which every supported platform uses."""
+MAX_FORWARD_DELAY_S = 30.0
 
 
 @dataclass(frozen=True, slots=True)

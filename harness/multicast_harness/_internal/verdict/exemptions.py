@@ -1,7 +1,7 @@
 """The table that states when an assumption is harmless.
 
 An assumption withholds a pass unless a row exempts it. The rows list codes and never kinds, so a new code
-cannot cause a false pass. ``docs/reference/assumptions.md`` repeats the table.
+cannot cause a false pass. ``docs/internals/exemptions.md`` repeats the table.
 """
 
 from __future__ import annotations
@@ -83,8 +83,16 @@ def _is_path_change(assumption: Assumption, _context: Context) -> bool:
     return assumption.parameter("cause") == "path-change"
 
 
-def _has_no_known_difference(assumption: Assumption, _context: Context) -> bool:
-    return not assumption.parameter("subject")
+def _has_no_known_difference(assumption: Assumption, context: Context) -> bool:
+    # The logs or the reproduced symptom test the token timeout, whereas a working site does not.
+    is_tested = assumption.parameter("subject") == "token-default" and context.claim is not Claim.CHANGE
+    return is_tested or not assumption.parameter("subject")
+
+
+def _is_tool_irrelevant(assumption: Assumption, context: Context) -> bool:
+    # A bridge's querier may be needed only after a failure, so the working site has not tested it.
+    is_untested = context.claim is Claim.AUDIT and assumption.parameter("subject") == "multicast"
+    return _is_not_decisive(assumption, context) and not (is_untested and context.uses_multicast)
 
 
 def _is_not_decisive(assumption: Assumption, _context: Context) -> bool:
@@ -131,9 +139,17 @@ EXEMPTIONS = (
         condition=_is_policy_settled,
     ),
     Exemption(
-        name="usual tool", claims=(*_FAILURE_TRIALS, Claim.DIAGNOSIS, Claim.CHANGE), codes=(Code.USUAL_TOOL,)
+        name="usual tool",
+        claims=(*_FAILURE_TRIALS, Claim.DIAGNOSIS, Claim.CHANGE),
+        codes=(Code.USUAL_TOOL,),
+        condition=_is_tool_irrelevant,
     ),
-    Exemption(name="usual timers", claims=(*_FAILURE_TRIALS, Claim.CHANGE), codes=(Code.ROOT_TIMERS,)),
+    Exemption(
+        name="usual timers",
+        claims=(*_FAILURE_TRIALS, Claim.CHANGE),
+        codes=(Code.ROOT_TIMERS,),
+        condition=_is_not_decisive,
+    ),
     Exemption(
         name="unicast MLAG",
         claims=_FAILURE_TRIALS,
@@ -275,6 +291,7 @@ EXEMPTIONS = (
             Code.STATE_NOT_RESTORED,
             Code.UNCOMPARED_TOOL,
         ),
+        condition=_is_not_decisive,
     ),
 )
 

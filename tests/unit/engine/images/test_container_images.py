@@ -2,6 +2,7 @@
 
 import gzip
 import os
+import signal
 import subprocess
 from pathlib import Path
 
@@ -101,3 +102,11 @@ def test_old_umoci_is_not_used(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) 
     write_archive(Path("app.tar"), LAYERS)
     with pytest.raises(HostError, match=r"0\.4\.7"):
         prepare("archive:app.tar")
+
+
+@pytest.mark.slow
+def test_stop_signal_volumes_and_health_check_are_cached() -> None:
+    settings = {"StopSignal": "QUIT", "Volumes": {"/data": {}}, "Healthcheck": {"Test": ["CMD", "/app"]}}
+    write_archive(Path("app.tar"), LAYERS, CONFIG | settings)
+    image = prepare("archive:app.tar")
+    assert (image.stop_signal, image.volumes, image.has_health_check) == (signal.SIGQUIT, ("/data",), True)

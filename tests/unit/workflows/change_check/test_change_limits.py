@@ -54,6 +54,16 @@ def test_dynamic_address_must_keep_the_path_to_its_server(edit, accepted, expect
     assert status_with("dhcp-server", report) == expected
 
 
+@pytest.mark.parametrize("method", ["auto", "dhcp"])
+def test_automatic_ipv6_address_must_keep_the_path_to_its_router(method):
+    automatic = sub(INTERFACES, "eno2 inet manual", f"eno2 inet6 {method}")
+    edit = sub("cat1.cfg", "access vlan 100", "access vlan 45")
+
+    report = check(edit, preparation=[automatic], accept_loss=["cat1:"])
+
+    assert status_with("dhcp-server", report) == ("unverified", True)
+
+
 @pytest.mark.parametrize(("vlan", "expected"), [(100, ("passed", False)), (45, ("unverified", True))])
 def test_new_dynamic_address_needs_its_vlan_on_the_port(vlan, expected):
     report = check(append(INTERFACES, f"auto vmbr0.{vlan}\niface vmbr0.{vlan} inet dhcp\n"))
@@ -163,3 +173,40 @@ def test_changed_guest_rule_is_listed_with_proxmox_firewall(nftables):
     report = check(append(guest, "IN ACCEPT -p tcp -dport 443\n"), preparation=files)
 
     assert status_with("uncompared-tool", report) == ("passed", bool(nftables))
+
+
+def test_long_token_timeout_makes_the_timers_of_an_unknown_root_decisive():
+    preparation = [
+        sub("cat1.cfg", "^ spanning-tree portfast.*\n", ""),
+        sub("corosync.conf", "^totem {", "totem {\n  token: 35000"),
+    ]
+
+    report = check(
+        sub("cat1.cfg", "10,60,100", "10,50,60,100"), preparation=preparation, gateway="undescribed"
+    )
+
+    assert status_with("root-timers", report) == ("unverified", True)
+
+
+@pytest.mark.parametrize(("tag", "expected"), [(45, ("unverified", True)), (100, ("passed", False))])
+def test_check_of_one_vlan_doubts_a_subnet_that_does_not_work(tag, expected):
+    stanza = f"auto vmbr0.{tag}\niface vmbr0.{tag} inet static\n\taddress 10.77.0.{{}}/24\n"
+    edits = [append(f"pve{number}/etc/network/interfaces", stanza.format(number)) for number in (1, 2, 3)]
+
+    assert status_with("unchecked-address", check(*edits, vlan=tag)) == expected
+
+
+@pytest.mark.parametrize(
+    ("stanza", "expected"),
+    [
+        ("auto vmbr0.45\niface vmbr0.45 inet static\n\taddress 10.77.0.1/24\n", ("unverified", True)),
+        ("auto vmbr0.45\niface vmbr0.45 inet manual\n", ("passed", False)),
+    ],
+    ids=["address", "no address"],
+)
+def test_new_address_is_a_doubt_without_a_cluster(stanza, expected):
+    for side in ("old", "new"):
+        (healthy_site().write(Path(side)) / "corosync.conf").unlink()
+    append("pve1/etc/network/interfaces", stanza)(Files(Path("new")))
+
+    assert status_with("unchecked-address", check_change("old", "new")) == expected

@@ -14,6 +14,7 @@ from __future__ import annotations
 import hashlib
 import json
 import os
+import signal
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
@@ -224,6 +225,9 @@ def _read_image(place: Path) -> tuple[PreparedImage, int] | None:
             uid=data["uid"],
             gid=data["gid"],
             groups=tuple(data["groups"]),
+            stop_signal=data.get("stop_signal", signal.SIGTERM.value),
+            volumes=tuple(data.get("volumes", ())),
+            has_health_check=data.get("has_health_check", False),
         )
         return image, data["size_bytes"]
     except (OSError, ValueError, TypeError, KeyError):

@@ -10,13 +10,16 @@ import hashlib
 import json
 import os
 import re
-from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 from multicast_harness._internal.engine.images import limits
 from multicast_harness._internal.engine.images.prepared import PreparedImage
-from multicast_harness._internal.engine.images.runtime_config import CONFIG_FILE, describe_bundle
+from multicast_harness._internal.engine.images.runtime_config import (
+    CONFIG_FILE,
+    describe_bundle,
+    with_image_settings,
+)
 from multicast_harness._internal.engine.images.workspace import Workspace, require_tools
 from multicast_harness._internal.errors import HostError, ImageError
 
@@ -68,10 +71,7 @@ def _unpack(name: str, activity: str, workspace: Workspace) -> PreparedImage:
     # The configuration lists the digests of the layers, so its digest identifies the whole image.
     runtime_config = (workspace.bundle / CONFIG_FILE).read_bytes()
     image = describe_bundle(runtime_config, workspace.root, _digest(raw_config))
-    settings = config.get("config") or {}
-    if not settings.get("Entrypoint") and not settings.get("Cmd"):
-        return replace(image, command=())  # umoci substitutes a shell.
-    return image
+    return with_image_settings(image, config.get("config") or {})
 
 
 def _skopeo(workspace: Workspace) -> tuple[str, str]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import signal
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -24,3 +25,7 @@ class PreparedImage:
     gid: int = 0
     groups: tuple[int, ...] = ()
     """The user's supplementary groups."""
+    stop_signal: int = signal.SIGTERM.value
+    """The signal that asks the image's command to exit."""
+    volumes: tuple[str, ...] = ()
+    has_health_check: bool = False

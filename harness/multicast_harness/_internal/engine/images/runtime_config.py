@@ -1,9 +1,13 @@
-"""Parse the default process in the ``config.json`` of an OCI runtime bundle."""
+"""Parse the default process in the ``config.json`` of an OCI runtime bundle, and the settings of an image."""
 
 from __future__ import annotations
 
 import json
+import signal
+from collections.abc import Mapping
+from dataclasses import replace
 from pathlib import Path
+from typing import Any
 
 from multicast_harness._internal.engine.images.prepared import DEFAULT_PATH, PreparedImage
 from multicast_harness._internal.errors import ImageError
@@ -32,6 +36,32 @@ def describe_bundle(config: bytes, root: Path, digest: str) -> PreparedImage:
         )
     except (ValueError, TypeError, AttributeError) as error:
         raise ImageError(f"its {CONFIG_FILE} is not an OCI runtime configuration: {error}") from error
+
+
+def with_image_settings(image: PreparedImage, settings: Mapping[str, Any]) -> PreparedImage:
+    """Add the settings that an image's bundle lacks. Raises ImageError for an unknown signal."""
+    has_command = settings.get("Entrypoint") or settings.get("Cmd")  # Otherwise, umoci substitutes a shell.
+    health_test = (settings.get("Healthcheck") or {}).get("Test") or ["NONE"]
+    return replace(
+        image,
+        command=image.command if has_command else (),
+        stop_signal=_signal_number(str(settings.get("StopSignal") or "SIGTERM")),
+        volumes=tuple(settings.get("Volumes") or ()),
+        has_health_check=health_test[0] != "NONE",
+    )
+
+
+def _signal_number(text: str) -> int:
+    """Parse a signal such as ``SIGQUIT``, ``QUIT``, ``3`` or ``SIGRTMIN+3``."""
+    name, _, offset = text.upper().removeprefix("SIG").partition("+")
+    try:
+        base = int(name) if name.isdecimal() else signal.Signals[f"SIG{name}"].value
+        number = base + int(offset or 0)
+    except (KeyError, ValueError):
+        number = 0
+    if number not in signal.valid_signals():
+        raise ImageError(f'its STOPSIGNAL "{text}" is not a signal; build the image again')
+    return number
 
 
 def _strings(value: object) -> tuple[str, ...]:

@@ -9,6 +9,7 @@ from itertools import product
 from pathlib import Path, PurePosixPath
 
 from multicast_harness._internal.engine.images.prepared import PreparedImage
+from multicast_harness._internal.engine.runner.container_limits import container_assumptions, planned_uses
 from multicast_harness._internal.engine.runner.events import Listener, PhaseEntered
 from multicast_harness._internal.errors import Problem, ScenarioError
 from multicast_harness._internal.plan.types.images import PlanImage
@@ -41,7 +42,8 @@ def prepare_images(
         raise ScenarioError(tuple(dict.fromkeys(problems)))
     _check_transports(plan, prepared)
     plan = replace(plan, images=tuple(_as_prepared(image, prepared.get(image.name)) for image in plan.images))
-    assumptions = dict.fromkeys((*plan.assumptions, *ownership_assumptions(plan)))
+    of_commands = container_assumptions(plan, prepared, planned_uses(plan))
+    assumptions = dict.fromkeys((*plan.assumptions, *ownership_assumptions(plan), *of_commands))
     return replace(plan, assumptions=tuple(assumptions)), prepared
 
 

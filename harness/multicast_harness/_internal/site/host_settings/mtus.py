@@ -72,8 +72,10 @@ class MtuResolver:
         ):
             return f"{self._tool} may not start {name}, because its MTU exceeds that of its parent"
         if self._may_follow_lower_devices(interface):
-            sizes = f"{requested or STANDARD_MTU} or {lower}"
-            return f"{name} may get the MTU {sizes}; specify the same MTU for it and its lower devices"
+            outcome = f"may get the MTU {requested or STANDARD_MTU} or {lower}"
+            if self._tool in IFUPDOWN2:
+                outcome = f"stays at the MTU {requested}, and gets {lower} only through a race in ifupdown2"
+            return f"{name} {outcome}; specify the same MTU for it and its lower devices"
         return ""
 
     def _why_overridden(self, interface: HostInterface) -> str:

@@ -16,7 +16,7 @@ from multicast_harness._internal.site.host_settings.defaults import (
     resolve_bridge,
 )
 from multicast_harness._internal.site.host_settings.mtus import MtuResolver
-from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
+from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS, BRIDGE_OPTIONS
 from multicast_harness._internal.site.host_settings.tools import ANY_IFUPDOWN, Tool, format_tools
 
 _IFCFG = "ifcfg"
@@ -96,7 +96,19 @@ def uncompared_options(device: Device) -> dict[str, Settings]:
             options[name] = {**resolve_bond(device, bond), "mode": bond_mode(bond)}
         elif bridge is not None and (device.platform == _IFCFG or bridge.kind == OVS):
             options[name] = resolve_bridge(bridge)
+            if bridge.querier.is_on:
+                options[name]["querier"] = True
     return options
+
+
+def may_be_ignored(device: Device, option: str, *, is_old_release: bool) -> bool:
+    """Return whether NetworkManager may ignore a multicast option of a bridge in an ifcfg file.
+
+    Release 1.18, which accompanies corosync 2 in RHEL 7, has only the option for snooping.
+    """
+    if device.platform != _IFCFG or option not in BRIDGE_OPTIONS:
+        return False
+    return is_old_release or Tool.NETWORK_MANAGER in BRIDGE_OPTIONS[option].ignored_by
 
 
 def _linux_bonds(device: Device) -> list[Port]:

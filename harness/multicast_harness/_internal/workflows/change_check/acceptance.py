@@ -10,7 +10,7 @@ from pathlib import Path
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.workflows.change_check.line_diff import Unverified
+from multicast_harness._internal.workflows.change_check.line_diff import EndangeredNeed, Unverified
 from multicast_harness._internal.workflows.change_check.losses import PossibleLoss
 
 Doubt = Unverified | Assumption
@@ -18,8 +18,13 @@ Doubt = Unverified | Assumption
 _LOCATION = re.compile(r"(?P<file>.+?)(?::(?P<first>\d{1,9})(?:-(?P<last>\d{1,9}))?)?", re.DOTALL)
 _MAX_OPTIONS = 20
 """The maximum number of ``--accept`` options that a next step prints without ``--all``."""
+_NAME_TOOL = "add --network-tool with the tool that `dpkg -l ifupdown ifupdown2` shows"
 _REMEDIES = {
-    AssumptionCode.NETWORK_TOOL: "add --network-tool with the tool that `dpkg -l ifupdown ifupdown2` shows",
+    AssumptionCode.NETWORK_TOOL: _NAME_TOOL,
+    AssumptionCode.USUAL_TOOL: _NAME_TOOL,
+    AssumptionCode.ROOT_TIMERS: "add the configurations of the other switches, or use edge ports",
+    AssumptionCode.KEPT_SETTING: "use mcast rehearse, whose runbook sets the value",
+    AssumptionCode.UNCHECKED_ADDRESS: "check the change with corosync.conf and without --vlan",
     AssumptionCode.START_MISMATCH: "add the current switch configurations and archives to OLD",
     AssumptionCode.CLUSTER_MISMATCH: "give all nodes the same cluster configuration and key",
     AssumptionCode.NODE_PLACEMENT: "describe the nodes' ports, or add a neighbour table or a cabling file",
@@ -133,11 +138,13 @@ class NextStep:
         return {"remedy": self.remedy, "accept": list(self.accept)}
 
 
-def list_next_steps(doubts: Iterable[Doubt]) -> list[NextStep]:
+def list_next_steps(doubts: Sequence[Doubt]) -> list[NextStep]:
     """Return the steps that together resolve all doubts, with one step for each remedy."""
+    hiding = {selector(doubt) for doubt in doubts if isinstance(doubt, EndangeredNeed)}
     selectors_by_remedy: dict[str, list[str]] = {}
     for doubt in doubts:
-        selectors_by_remedy.setdefault(_remedy(doubt), []).append(selector(doubt))
+        advised = "" if selector(doubt) in hiding else selector(doubt)
+        selectors_by_remedy.setdefault(_remedy(doubt), []).append(advised)
     steps = []
     for remedy, selectors in selectors_by_remedy.items():
         # If one of the doubts needs the remedy, accepting the others would not lead to a verdict.

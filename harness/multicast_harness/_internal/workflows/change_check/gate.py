@@ -78,6 +78,7 @@ from multicast_harness._internal.workflows.change_check.switches.multicast_setti
 from multicast_harness._internal.workflows.change_check.switches.platform_guess import (
     without_platform_guesses,
 )
+from multicast_harness._internal.workflows.change_check.unchecked_addresses import address_doubts
 from multicast_harness._internal.workflows.change_check.unknown_switch import (
     compare_on_unknown_switch,
     flooding_assumptions,
@@ -243,10 +244,9 @@ class ChangeCheck:
         """Return the assumptions among the findings that are worth reporting, given the simulations."""
         assumptions = [finding for finding in findings if isinstance(finding, Assumption)]
         assumptions = summarise_recorded_faults(assumptions, self._before, self._after)
-        if not any(comparison.worse for comparison in comparisons):
-            return assumptions
-        # This assumption limits a pass, and the check has failed.
-        return [entry for entry in assumptions if entry.code is not AssumptionCode.CLUSTER_TRAFFIC_ONLY]
+        if any(comparison.worse for comparison in comparisons):  # This assumption limits only a pass.
+            return [entry for entry in assumptions if entry.code is not AssumptionCode.CLUSTER_TRAFFIC_ONLY]
+        return assumptions
 
     def _vary_vendor_defaults(
         self, comparisons: Sequence[NetworkComparison], batch: Batch, on_progress: Callable[[int, str], None]
@@ -317,9 +317,9 @@ class ChangeCheck:
         findings += self._obstructed_changes()
         findings += flooding_assumptions(comparisons, self._planned.hosts)
         findings += [stale.finding for stale in self._stale_versions if not stale.is_refused]
-        if self.needs is None:
-            return findings
         sites = self._before, self._after
+        if self.needs is None:
+            return [*findings, *address_doubts(sites, self._hosts, self._vlan)]
         return revise_with_needs(findings, self.needs, sites, self._hosts, self._options)
 
     def _check_cluster(self, campaign: Batch) -> ClusterComparison | None:

@@ -288,3 +288,8 @@ def _ordered_list(clause: Clause) -> tuple[str, ...]:
     if clause.context[0].startswith("/"):
         return clause.context[:1]  # a menu of RouterOS
     return clause.context
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class EndangeredNeed(Unverified):
+    """A doubt that no review of the files can settle. ``--accept`` takes its code, but is never advised."""

@@ -10,7 +10,7 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.text import join_names
-from multicast_harness._internal.workflows.change_check.line_diff import Unverified
+from multicast_harness._internal.workflows.change_check.line_diff import EndangeredNeed, Unverified
 from multicast_harness._internal.workflows.needs.assessment import Assessment, NeedResult
 from multicast_harness._internal.workflows.needs.balancing_bonds import balancing_assumptions
 from multicast_harness._internal.workflows.needs.cablings.doubts import (
@@ -146,6 +146,8 @@ class NeedsComparison:
     """The reason why the cluster is not whole after the change."""
     advice: str = ""
     """The step for a user whose cluster works, although the model loses its multicast in both versions."""
+    disables_link: bool = False
+    """Whether the change shuts down a port or removes a bond member, and so means to give up redundancy."""
 
     @property
     def keeps_quorum(self) -> bool:
@@ -200,6 +202,7 @@ class NeedsCheck:
             nodes=self.old.setting.nodes,
             cause=cause,
             advice=advice,
+            disables_link=_disables_link(self.old, self.new),
             changes=tuple(map(self._with_certainty, self._changes)),
             fenced=self.after.membership.fenced,
             assumptions=(
@@ -327,9 +330,18 @@ def flooding_doubts(old: SiteState, states: Iterable[SiteState], source: str) ->
     question = question_about_flooding(old, states)
     if question is not None:
         # A replica has the same profile, so no lab resolves the doubt.
-        yield Unverified(
+        yield EndangeredNeed(
             file=source, reason=question.text, remedy=question.remedy, code=question.code, needs_input=True
         )
+
+
+def _disables_link(old: SiteState, new: SiteState) -> bool:
+    for name, switch in old.switches.items():
+        after = new.switches.get(name)
+        for port in filter(switch.is_enabled, switch.ports):
+            if after is None or not after.is_enabled(port):
+                return True
+    return not old.switching.port_of.keys() <= new.switching.port_of.keys() | new.switching.dark.keys()
 
 
 def _need_changes(before: Assessment, after: Assessment) -> list[NeedChange]:

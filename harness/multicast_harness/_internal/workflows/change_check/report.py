@@ -111,6 +111,11 @@ class ChangeReport:
         return () if self.result.needs is None else self.result.needs.nodes
 
     @property
+    def disables_link(self) -> bool:
+        """Whether a loss of redundancy may be intended. Otherwise, accepting it would hide a mistake."""
+        return self.result.needs is not None and self.result.needs.disables_link
+
+    @property
     def failed_needs(self) -> list[NeedChange]:
         """The needs that fail the check, with the outages first."""
         outages, degraded = [], []
@@ -445,7 +450,7 @@ class ChangeReport:
         else:
             verb = "is" if need.is_worse else "is still"
             state = f"{result.title} {verb} {result.health}: {result.reason}"
-        if result.is_outage or need.before is None:
+        if result.is_outage or need.before is None or not self.disables_link:
             return f"FAILED: {state}"
         return f"FAILED: {state}; no node loses quorum, so --accept-degraded accepts this loss of redundancy"
 

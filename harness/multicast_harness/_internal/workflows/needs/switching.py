@@ -332,16 +332,23 @@ class Switching:
 
     def _link_trees(self, switch: str, vlans: frozenset[int]) -> Iterator[PortTree]:
         """Yield the spanning tree settings at both ends of the links that may lead to a switch's root."""
+        for owner, port in self._link_ports.get(switch, ()):
+            yield port_tree(owner.device, port, vlans)
+
+    @cached_property
+    def _link_ports(self) -> dict[str, list[tuple[Switch, Port]]]:
+        """The ends of all links among the switches to which each switch is connected, even indirectly."""
         switches = self._layout.switches
         links = [link for link in self._layout.links if link.switches.issubset(switches)]
         networks: nx.utils.UnionFind = nx.utils.UnionFind()
         for link in links:
             networks.union(*link.switches)
+        by_network: dict[str, list[tuple[Switch, Port]]] = {}
         for link in links:
             for owner, name in link.ends:
                 port = switches[owner].group(name) if name else Port(name="", mode="trunk", allowed="all")
-                if networks[owner] == networks[switch]:
-                    yield port_tree(switches[owner].device, port, vlans)
+                by_network.setdefault(networks[owner], []).append((switches[owner], port))
+        return {name: by_network.get(networks[name], []) for name in switches}
 
     def _matching_port(self, key: PortKey, untagged: int | None) -> ActivePort:
         """Return a stand-in for an unknown port, which is assumed to carry every VLAN of its switch."""

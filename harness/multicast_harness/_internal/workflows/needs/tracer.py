@@ -89,7 +89,6 @@ class Entrance(NamedTuple):
     description: str = ""
     is_guess: bool = False
     failure: ConnectionOutcome = ConnectionOutcome()
-    mtu: int = 0
 
 
 class Tracer:
@@ -146,7 +145,6 @@ class Tracer:
             segments=tuple(entry.segment for entry in entries),
             description=_describe_place(host.name, interface, entries[0].port, entries[0].segment),
             is_guess=any(entry.port.is_guess for entry in entries),
-            mtu=min(entries[0].exit.mtu, entries[0].port.mtu),
         )
 
     def _trace(

@@ -231,7 +231,7 @@ class Rehearsal:
         if need.name == QUORUM and not final.membership.is_whole:
             text += f" ({final.cause})"
         is_lost_redundancy = not need.is_outage and need.name in trial.results[0].needs
-        if is_lost_redundancy:
+        if is_lost_redundancy and self.end_state.disables_link:
             text += "; --accept-degraded accepts this loss of redundancy"
         return text
 

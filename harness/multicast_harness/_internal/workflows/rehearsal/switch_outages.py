@@ -7,9 +7,9 @@ from collections.abc import Iterator, Sequence
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.draft.site_network.wiring import SwitchLink
-from multicast_harness._internal.site.port_trees import USUAL_ROOT_TIMERS
 from multicast_harness._internal.workflows.emit.model import SWITCH_RESTART_S, Effect, Scope
 from multicast_harness._internal.workflows.needs.assessment import Assessment
+from multicast_harness._internal.workflows.needs.end_state.limits import root_timers_assumption
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.procedures.ordering.assessments import assessment_of
 from multicast_harness._internal.workflows.procedures.ordering.switch_effects import (
@@ -72,8 +72,8 @@ def _silence(ends: list[str], until_s: float) -> Iterator[_TimedStep]:
 
 def length_assumptions(slots: Sequence[Slot]) -> Iterator[Assumption]:
     """Yield the assumed length of each interruption, and the longest that the cluster survives."""
-    if any(map(_has_assumed_delay, slots)):
-        yield AssumptionCode.ROOT_TIMERS.assumption(file=SOURCE, reason=USUAL_ROOT_TIMERS)
+    if blocking := [slot.transition.after for slot in slots if _has_assumed_delay(slot)]:
+        yield root_timers_assumption(blocking, SOURCE, regains_carrier=True)
     spare_by_row: dict[tuple[str, Effect], float] = {}
     for slot in slots:
         before, after = slot.transition.before, slot.transition.after

@@ -19,6 +19,10 @@ from multicast_harness._internal.site_options import FLAGS
 from multicast_harness._internal.text import join_names
 
 _IMAGE_NAME = "site"
+_EARLY_RELEASES = "3.0."
+"""The prefix of the releases of corosync 3 whose default token timeout is 1 s, and not 3 s."""
+_KNET_MODULES = ("totem.crypto_model", "totem.knet_compression_model", "knet_transport")
+"""The endings of the keys that select a part of kronosnet which some releases and builds lack."""
 _MIN_PING_TIMEOUT_S = 0.2
 """The resolution of kronosnet's timers. Corosync 3.1.7 runs with a shorter ping timeout, but 3.1.9 exits."""
 
@@ -50,6 +54,11 @@ class LabCorosync:
 
     def assumptions(self, source: str, *configs: ClusterConfig | None) -> Iterator[Assumption]:
         """Yield an assumption if the site runs another version. The lab has run with the ``configs``."""
+        if any(_knet_modules(config) - _knet_modules(configs[0]) for config in configs):
+            reason = (
+                "the site's kronosnet is assumed to support the new crypto model, compression or transport"
+            )
+            yield AssumptionCode.COROSYNC_VERSION.assumption(file=source, reason=reason, subject="kronosnet")
         if not self.site_releases:
             return
         release = parse_corosync_release(self._banner() or "")
@@ -63,6 +72,9 @@ class LabCorosync:
         if any(map(_has_short_ping_timeout, filter(None, configs))):
             reason += f", and some versions reject ping timeouts below {_MIN_PING_TIMEOUT_S * 1000:g} ms"
             parameters["subject"] = "ping-timeout"
+        elif _has_longer_default_token(release, others) and any(map(_uses_default_token, configs)):
+            reason += ", whose default token timeout is longer"
+            parameters["subject"] = "token-default"
         reason += f"; use {FLAGS['image']} to run the site's version"
         yield AssumptionCode.COROSYNC_VERSION.assumption(file=source, reason=reason).with_parameters(
             **parameters
@@ -83,6 +95,21 @@ def with_image(
         entries[name] = {**entries[name], "image": _IMAGE_NAME}
     network = {**sections["network"], "nodes": entries}
     return {**sections, "network": network, "images": {_IMAGE_NAME: definition}}
+
+
+def _knet_modules(config: ClusterConfig | None) -> set[str]:
+    settings = config.settings if config is not None else ()
+    modules = {value for key, value in settings if key.endswith(_KNET_MODULES)}
+    return modules - {"nss", "none", "udp"}  # Every build supports the defaults.
+
+
+def _has_longer_default_token(lab: str, site_releases: Collection[str]) -> bool:
+    is_short_on_site = any(release.startswith(_EARLY_RELEASES) for release in site_releases)
+    return is_short_on_site and not lab.startswith(_EARLY_RELEASES)
+
+
+def _uses_default_token(config: ClusterConfig | None) -> bool:
+    return config is not None and config.times.token_s is None
 
 
 def _has_short_ping_timeout(config: ClusterConfig) -> bool:

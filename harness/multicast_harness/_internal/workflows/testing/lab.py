@@ -6,6 +6,7 @@ import json
 import math
 import os
 import re
+import signal
 import subprocess
 import sys
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -38,6 +39,7 @@ from multicast_harness._internal.engine.common.programs import (
 )
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.captures import parse_port, resolve_ports
+from multicast_harness._internal.engine.runner.container_limits import CommandUse, container_assumptions
 from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT, TESTS_FOLDER, claim, name_of
 from multicast_harness._internal.engine.runner.images import prepare_images
 from multicast_harness._internal.engine.runner.limit_locations import check_supported
@@ -162,6 +164,16 @@ class Node:
     def _image(self) -> str:
         return self._session.plan.host_at(self.name, math.inf).image
 
+    def _command_uses(self) -> Iterator[CommandUse]:
+        """Yield a use for each program that ran the command of an image."""
+        commands = {image.command for image in self._session.images.values()}
+        for name, request in self._requests.items():
+            if request.argv in commands:
+                exited = self._session.programs.latest(name, self.name).exited
+                # The signal ended the program, so the program had no handler for it.
+                is_stopped = exited is not None and exited.status < 0 and exited.status != -signal.SIGKILL
+                yield CommandUse(host=self.name, private=request.private, is_stopped=is_stopped)
+
     def _request(self, argv: tuple[object, ...], env: Mapping[str, str] | None) -> StartProgram:
         if not argv and self._image:
             argv = self._session.images[self._image].command
@@ -248,7 +260,9 @@ class Lab:
             until_s=plan.duration_s,
         )
         defaults = Selector(History(self._session.records, plan)).assumptions(whole_test)
-        images = (*ownership_assumptions(plan), *self._unused_installs())
+        uses = [use for node in self.nodes.values() for use in node._command_uses()]
+        of_commands = container_assumptions(plan, self._session.images, uses)
+        images = (*ownership_assumptions(plan), *self._unused_installs(), *of_commands)
         return tuple(dict.fromkeys((*plan.assumptions, *ignored, *defaults, *images)))
 
     def _unused_installs(self) -> Iterator[Assumption]:

@@ -34,8 +34,8 @@ class NodePower:
             return f"{host} is off; boot it first"
         return f"{host} is paused; resume it first" if host in self.paused else ""
 
-    def follow(self, action: Action, stopped_groups: tuple[int, ...] = ()) -> None:
-        """Apply an action. The process groups in ``stopped_groups`` stay stopped when their host resumes."""
+    def follow(self, action: Action, spared_groups: tuple[int, ...] = ()) -> None:
+        """Apply an action. ``spared_groups`` stay stopped at a resume, and get no SIGTERM at a shutdown."""
         host, send = action.target, partial(self.sandboxes.signal_all, action.target)
         match action.kind:
             case ActionKind.PAUSE:
@@ -43,9 +43,9 @@ class NodePower:
                 send(signal.SIGSTOP)
             case ActionKind.RESUME:
                 self.paused.discard(host)
-                send(signal.SIGCONT, stopped_groups)
+                send(signal.SIGCONT, spared_groups)
             case ActionKind.SHUTDOWN:
-                send(signal.SIGTERM)
+                send(signal.SIGTERM, spared_groups)
                 send(signal.SIGCONT)
                 self._power_off(action, _SHUTDOWN_S)
             case ActionKind.CRASH:

@@ -54,6 +54,7 @@ class _Process:
     host: str
     group: int
     may_exit: bool
+    stop_signal: int
     streams: list[_Stream] = field(default_factory=list)
     printed: int = 0
     is_running: bool = True
@@ -104,8 +105,8 @@ class Supervisor:
             raise ProgramStartError(f"cannot start {request.program}: {obstacle}")
         if self._running(request.program, request.host) is not None:
             raise ProgramStartError(f"cannot start {request.program} on {request.host}: it is still running")
+        image = self._sandboxes.image_of(request.host)
         if not request.argv:
-            image = self._sandboxes.image_of(request.host)
             if image is None or not image.command:
                 raise ProgramStartError(f"the image of {request.host} has no command; specify the program")
             request = replace(request, argv=image.command)
@@ -126,7 +127,13 @@ class Supervisor:
             streams = (stdin.fileno(), pairs[0][1], pairs[-1][1])
             group = self._sandboxes.start(request, self._networks[request.host], streams)
             ours.pop_all()
-        process = _Process(program=request.program, host=request.host, group=group, may_exit=request.may_exit)
+        process = _Process(
+            program=request.program,
+            host=request.host,
+            group=group,
+            may_exit=request.may_exit,
+            stop_signal=image.stop_signal if image and request.argv == image.command else signal.SIGTERM,
+        )
         self._processes.append(process)
         command = " ".join(redact_command(request.argv))
         self._emit(ProgramStarted(at_s=at_s, program=request.program, host=request.host, command=command))
@@ -151,13 +158,14 @@ class Supervisor:
         """Signal a program's process group, if the program is running.
 
         If the signal is a termination signal, the program's subsequent exit is recorded as expected. On a
-        paused host, every signal except SIGKILL takes effect when the host resumes.
+        paused host, every signal except SIGKILL takes effect when the host resumes. The command of an image
+        gets the image's stop signal instead of SIGTERM.
         """
         self._record_exits()  # an earlier crash must not be attributed to this signal
         if (process := self._running(program, host)) is None:
             return
         if number != signal.SIGCONT:
-            self._sandboxes.signal(process.group, number)
+            self._sandboxes.signal(process.group, process.stop_signal if number == signal.SIGTERM else number)
         process.may_exit |= number in _ENDING_SIGNALS
         process.is_stopped |= number == signal.SIGSTOP
         if number == signal.SIGCONT or number in _ENDING_SIGNALS:  # a paused program must see the signal
@@ -173,7 +181,13 @@ class Supervisor:
                 if process.host == action.target:
                     process.may_exit |= not action.is_unplanned
                     process.is_reset |= action.is_unplanned
-        self.power.follow(action, tuple(process.group for process in self._processes if process.is_stopped))
+        spared = [process for process in self._processes if process.is_stopped]
+        if action.kind is ActionKind.SHUTDOWN:
+            on_host = [each for each in self._processes if each.host == action.target and each.is_running]
+            spared = [process for process in on_host if process.stop_signal != signal.SIGTERM]
+            for process in spared:
+                self._sandboxes.signal(process.group, process.stop_signal)
+        self.power.follow(action, tuple(process.group for process in spared))
 
     def flush(self) -> None:
         """Record all exits and all output so far, including unfinished lines."""

@@ -17,6 +17,7 @@ from multicast_harness._internal.ingest.outputs.base.text import Line
 
 _MULTICAST_CONTROL_SYNTAX = re.compile(r"igmp|access.(?:list|group)|filtering|blocking", re.IGNORECASE)
 """Matches the configuration keywords of IGMP settings and traffic filters."""
+_IPV4_ADDRESS = re.compile(r"(?<![\d.])\d{1,3}(?:\.\d{1,3}){3}(?!\d)")
 SECOND_CONFIGURATION = "a second configuration starts here; put it in a separate file"
 """The message shown where parsing stops because a second configuration starts in the same file.
 
@@ -148,10 +149,9 @@ class LineCoverage:
         """Discard the settings that were recorded for a line."""
         self._clauses.pop(line.number, None)
 
-    def mentions(self, address: str) -> bool:
-        """Return whether any line contains an IPv4 address, even if the line was not understood."""
-        pattern = re.compile(rf"(?<![\d.]){re.escape(address)}(?!\d)")
-        return any(pattern.search(line.text) for line in self.lines)
+    def ipv4_addresses(self) -> set[str]:
+        """Return the IPv4 addresses in all lines, including the lines that were not understood."""
+        return {address for line in self.lines for address in _IPV4_ADDRESS.findall(line.text)}
 
     def clauses(self, line: Line) -> tuple[Clause, ...]:
         """Return the settings that were recorded for a line."""

@@ -13,6 +13,7 @@ from dataclasses import fields, replace
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.configs.base.line_coverage import topic_of_keyword
 from multicast_harness._internal.ingest.configs.base.line_rules import Selector
+from multicast_harness._internal.ingest.configs.linux.ifupdown_options import is_multicast_option
 from multicast_harness._internal.ingest.configs.linux.links import DOWN, PEER_PORT
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.bonds import bond
@@ -135,8 +136,12 @@ def unconsumed_settings(path: HostPath, node: DraftNode) -> Iterator[Assumption]
         yield from _unknown_fields(path, bridge)
         yield from _of_bridge(path, node, bridge)
     for doubt in (*tool_doubts(device), *guessed_settings(device)):
-        if path.includes(doubt.interface):
-            yield path.assume(doubt.code, doubt.reason, doubt.interface, _line_pattern(doubt.setting))
+        if not path.includes(doubt.interface):
+            continue
+        assumption = path.assume(doubt.code, doubt.reason, doubt.interface, _line_pattern(doubt.setting))
+        if doubt.code is AssumptionCode.USUAL_TOOL and is_multicast_option(doubt.setting):
+            assumption = assumption.with_parameters(subject="multicast")
+        yield assumption
 
 
 def filtering_settings(host: Configuration) -> Iterator[tuple[str, Selector, Assumption]]:

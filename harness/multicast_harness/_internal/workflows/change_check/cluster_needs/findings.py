@@ -18,6 +18,7 @@ from multicast_harness._internal.workflows.change_check.needs_check import (
 )
 from multicast_harness._internal.workflows.change_check.pairing import DevicePair
 from multicast_harness._internal.workflows.needs.crossings import traced_routes
+from multicast_harness._internal.workflows.needs.end_state.host_behaviour import reload_assumptions
 from multicast_harness._internal.workflows.needs.end_state.limits import limit_assumptions
 from multicast_harness._internal.workflows.needs.end_state.results import subnet_routes
 from multicast_harness._internal.workflows.needs.start_comparison import start_mismatches
@@ -51,5 +52,6 @@ def revise_with_needs(
     if options.checks_order:
         old_site, _ = sites
         revised += needs.precautions()
+        revised += reload_assumptions(needs.before, needs.after, needs.source)
         revised += start_mismatches(needs.before, old_site, keeps_connections=needs.comparison.keeps_quorum)
     return revised

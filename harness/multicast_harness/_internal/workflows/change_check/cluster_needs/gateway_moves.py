@@ -21,7 +21,7 @@ def has_no_remaining_user(gateway: Address, old: SiteState, new: SiteState) -> b
     # The address may also be a name server, the target of an ARP monitor, or an option of a DHCP pool.
     configurations = [host.configuration for host in new.hosts.values() if host.configuration]
     configurations += [switch.configuration for switch in new.switches.values()]
-    return not any(configuration.ledger.mentions(str(gateway)) for configuration in configurations)
+    return not any(str(gateway) in configuration.ledger.ipv4_addresses() for configuration in configurations)
 
 
 def _may_have_unknown_device(state: SiteState, segments: Collection[Segment]) -> bool:

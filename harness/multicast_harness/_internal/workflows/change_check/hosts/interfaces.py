@@ -2,19 +2,14 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from itertools import product
 
+from multicast_harness._internal.ingest.configs.linux.automatic_ipv6 import automatic_ipv6_interfaces
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.site.attachments import FrameTracer
 from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.host_settings.defaults import bond_mode, resolve_port, resolve_settings
-
-_ENABLES_IPV6 = re.compile(
-    r"\s*(?:iface \S+ inet6 (?:dhcp|auto)\b|dhcp6: *(?:true|yes)|\[ipv6]method=(?:auto|dhcp)"
-    r"|\[Network]DHCP ?= ?ipv6)"
-)
 
 
 def compared_settings(device: Device) -> dict[str, dict[str, object]]:
@@ -69,17 +64,12 @@ def usable_addresses(configuration: Configuration, tracer: FrameTracer) -> list[
 
 def _unmodelled_addresses(configuration: Configuration) -> Iterator[tuple[str, str]]:
     """Yield the automatic IPv6 addresses and the virtual addresses of ifupdown2, which the model lacks."""
-    section = ""
+    yield from product(automatic_ipv6_interfaces(configuration.ledger), ["dhcp6"])
     for line in configuration.ledger.lines:
-        if line.text.startswith("["):  # In a keyfile or a networkd file, the section is part of the pattern.
-            section = line.text
-        names = configuration.ledger.subjects(line)
         words = line.text.partition("#")[0].split()
-        if _ENABLES_IPV6.match(section + line.text):
-            yield from product(names, ["dhcp6"])
-        elif words and words[0] == "address-virtual":
+        if words and words[0] == "address-virtual":
             addresses = words[2:]  # The addresses follow a MAC address.
-            yield from product(names, addresses)
+            yield from product(configuration.ledger.subjects(line), addresses)
 
 
 def started_interfaces(configuration: Configuration, tracer: FrameTracer) -> set[str]:

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 from typing import NamedTuple
 
-from multicast_harness._internal.site.descriptions import SPARE, UPSTREAM, contains_name
+from multicast_harness._internal.site.descriptions import is_upstream, may_describe_other_device
 from multicast_harness._internal.site.link_rules import Segment
 from multicast_harness._internal.site.port_index import carried_vlans
 from multicast_harness._internal.workflows.needs.state import SiteState
@@ -50,7 +50,7 @@ class EdgePorts:
         return [edge for edge in edges if self._is_upstream(edge.port)]
 
     def _is_upstream(self, port: ActivePort) -> bool:
-        return any(UPSTREAM.search(self._description(switch, name)) for switch, name in port.members)
+        return any(is_upstream(self._description(switch, name)) for switch, name in port.members)
 
     def _description(self, switch_name: str, port: str) -> str:
         switch = self._state.switches.get(switch_name)
@@ -68,8 +68,7 @@ class EdgePorts:
                 if port.members or state.switching.key_of(switch.name, name) in known:
                     continue
                 description = self._description(switch.name, name) if self._trusts_descriptions else ""
-                names_node = any(contains_name(description, node) for node in state.setting.nodes)
-                if not names_node and not SPARE.match(description):
+                if may_describe_other_device(description, state.setting.nodes):
                     ends.append((switch.name, name))
         return state.switching.enabled_ports(ends)
 

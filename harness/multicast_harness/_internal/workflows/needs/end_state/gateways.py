@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from functools import cached_property
 from ipaddress import IPv4Network
 from typing import NamedTuple
 
@@ -26,13 +27,17 @@ from multicast_harness._internal.workflows.needs.end_state.subnets import (
     configured_nodes,
     is_internal,
 )
+from multicast_harness._internal.workflows.needs.switching import outer_tag
 
 _DEFAULT_ROUTE = IPv4Network("0.0.0.0/0")
 _DESCRIBE_PORT = 'add "gateway" to the description of the port that leads to the gateway, in OLD and NEW'
 
 
 class PacketSize(NamedTuple):
-    """The largest packet that a node sends, and the largest that fits its worst and best possible path."""
+    """The largest packet that a node sends, and the largest that fits its worst and best possible path.
+
+    A bond may use any member, so its worst member determines both limits.
+    """
 
     sent: int
     narrowest: int
@@ -100,13 +105,19 @@ class Gateways:
         """Yield each node and gateway, with the size of the packets between them."""
         for host in configured_nodes(self._current.state):
             for gateway, interface in _gateway_interfaces(host).items():
-                entry = self._current.tracer.entrance(host, interface)
-                if not entry.segments:
+                if not self._current.tracer.entrance(host, interface).segments:
                     continue
-                sent = host.tracer.mtu(interface)
-                limits = {min(sent, entry.mtu, mtu) for mtu in self._path_mtus(entry.segments[0], gateway)}
-                limits = limits or {min(sent, entry.mtu)}
-                yield (host.name, gateway), PacketSize(sent, narrowest=min(limits), widest=max(limits))
+                by_card = list(self._limits_by_card(host, interface, gateway))
+                narrowest, widest = min(map(min, by_card)), min(map(max, by_card))
+                yield (host.name, gateway), PacketSize(host.tracer.mtu(interface), narrowest, widest)
+
+    def _limits_by_card(self, host: Host, interface: str, gateway: Address) -> Iterator[list[int]]:
+        """Yield the MTUs of the possible paths to a gateway, for each card below an interface."""
+        for path in host.exits[interface]:
+            for _, port in self._current.state.switching.carriers(host.name, path.uplink):
+                if (segment := port.segment(outer_tag(path))) is not None:
+                    first_hop = min(host.tracer.mtu(interface), path.mtu, port.mtu)
+                    yield [min(first_hop, mtu) for mtu in self._path_mtus(segment, gateway)] or [first_hop]
 
     def _path_mtus(self, start: Segment, gateway: Address) -> Iterator[int]:
         """Yield the MTU of the path to each place at which a gateway may be."""
@@ -196,12 +207,18 @@ class Gateways:
 
     def _old_domains(self, gateway: Address) -> list[frozenset[Segment]]:
         """Return the broadcast domains from which most nodes use a gateway in OLD."""
-        users: Counter[frozenset[Segment]] = Counter()
-        for host in configured_nodes(self._old.state):
-            interface = _gateway_interfaces(host).get(gateway)
-            if interface and (segments := self._old.tracer.entrance(host, interface).segments):
-                users[self._old.state.switching.domain(segments)] += 1
+        users = self._old_users.get(gateway, Counter())
         return [domain for domain, count in users.items() if count == max(users.values())]
+
+    @cached_property
+    def _old_users(self) -> dict[Address, Counter[frozenset[Segment]]]:
+        """The number of nodes that use each gateway from each broadcast domain in OLD."""
+        users: dict[Address, Counter[frozenset[Segment]]] = {}
+        for host in configured_nodes(self._old.state):
+            for gateway, interface in _gateway_interfaces(host).items():
+                if interface and (segments := self._old.tracer.entrance(host, interface).segments):
+                    users.setdefault(gateway, Counter())[self._old.state.switching.domain(segments)] += 1
+        return users
 
     def _reach_old_place(
         self, segments: Sequence[Segment], old_domain: frozenset[Segment]

@@ -1,4 +1,4 @@
-"""Find the interfaces of the nodes that may lose their DHCP server in a change."""
+"""Find the interfaces of the nodes that may lose their DHCP server or IPv6 router in a change."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from functools import cached_property
 from ipaddress import IPv4Interface
 
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.ingest.configs.linux.automatic_ipv6 import automatic_ipv6_interfaces
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host, OwnAddress
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.end_state.gateways import Gateways
@@ -40,12 +41,11 @@ def lease_limits(old: SiteState, new: SiteState) -> Iterator[tuple[AssumptionCod
             entry = after.tracer.entrance(host, name)
             has_unknown_port = (entry.is_guess or not entry.segments) and not is_internal(host, name)
             if problem := gateways.why_lease_is_uncertain(host, name):
-                yield (
-                    AssumptionCode.DHCP_SERVER,
-                    f"{host.name} may get another DHCP address or none: {problem}",
-                )
+                is_unused = _has_only_default_lease(host, name)
+                code = AssumptionCode.NETWORK_PLACEMENT if is_unused else AssumptionCode.DHCP_SERVER
+                yield code, f"{host.name} may get another dynamic address or none: {problem}"
             elif is_new or (has_unknown_port and old_ports != new_ports):
-                reason = f"{name} of {host.name} is assumed to reach a DHCP server"
+                reason = f"{name} of {host.name} is assumed to reach the source of its dynamic address"
                 yield AssumptionCode.NETWORK_PLACEMENT, reason
 
 
@@ -59,8 +59,17 @@ def _with_requests(state: SiteState) -> Assessment:
 
 
 def _dhcp_interfaces(host: Host) -> list[str]:
+    """Return the active interfaces that use DHCP, DHCPv6 or SLAAC."""
+    with_ipv6 = automatic_ipv6_interfaces(host.configuration.ledger) if host.configuration else []
     names = []
     for name, interface in host.tracer.interfaces.items():
-        if "dhcp" in (interface.addresses or ()) and name not in host.down and not host.tracer.masters(name):
+        is_dynamic = "dhcp" in (interface.addresses or ()) or name in with_ipv6
+        if is_dynamic and name not in host.down and not host.tracer.masters(name):
             names.append(name)
     return names
+
+
+def _has_only_default_lease(host: Host, name: str) -> bool:
+    """Return whether an interface is static, except for the automatic IPv6 of every new keyfile."""
+    addresses = host.tracer.interfaces[name].addresses or ()
+    return host.device.platform == "networkmanager" and bool(addresses) and "dhcp" not in addresses

@@ -2,16 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
 from multicast_harness._internal.site.devices import STANDARD_MTU
-from multicast_harness._internal.site.host_settings.tool_doubts import uncompared_options
-from multicast_harness._internal.site.port_trees import USUAL_ROOT_TIMERS
+from multicast_harness._internal.site.host_settings.defaults import resolve_bond
+from multicast_harness._internal.site.host_settings.tool_doubts import may_be_ignored, uncompared_options
+from multicast_harness._internal.site.port_trees import (
+    FORWARD_DELAY_S,
+    MAX_FORWARD_DELAY_S,
+    USUAL_ROOT_TIMERS,
+)
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.needs.end_state.gateways import Gateways, PacketSize
+from multicast_harness._internal.workflows.needs.end_state.host_behaviour import tool_assumptions
 from multicast_harness._internal.workflows.needs.end_state.leases import lease_limits
 from multicast_harness._internal.workflows.needs.end_state.subnets import (
     Subnets,
@@ -33,12 +40,37 @@ def limit_assumptions(old: Assessment, new: Assessment, source: str) -> Iterator
         *lease_limits(old.state, new.state),
         *_lone_addresses(Subnets(old, new)),
         *_filters(old.state, new.state),
-        *_uncompared_tools(old.state, new.state),
     )
     for code, reason in dict.fromkeys(limits):
         yield code.assumption(file=source, reason=reason)
+    yield from _uncompared_tools(old.state, new.state, source)
+    yield from tool_assumptions(old, new, source)
     if _gains_vlan_after_assumed_delay(old.state, new.state):
-        yield AssumptionCode.ROOT_TIMERS.assumption(file=source, reason=USUAL_ROOT_TIMERS)
+        # The port has its carrier throughout, so the delay of a bond does not matter.
+        yield root_timers_assumption([new.state], source, regains_carrier=False)
+
+
+def root_timers_assumption(states: Sequence[SiteState], source: str, *, regains_carrier: bool) -> Assumption:
+    """Return the assumption for a port that blocks for a time which an unknown root bridge sets.
+
+    It is decisive only if a timer outlasts the usual delay, but not the longest. With shorter timers, the
+    usual delay already interrupts everything that depends on the port.
+    """
+    assumption = AssumptionCode.ROOT_TIMERS.assumption(file=source, reason=USUAL_ROOT_TIMERS)
+    timers_s = [(state.config.token_s, state.config.token_s + state.config.consensus_s) for state in states]
+    if regains_carrier:
+        timers_s += [(delay_s, delay_s) for state in states for delay_s in _updelays_s(state)]
+    for shortest_s, longest_s in timers_s:
+        if longest_s >= 2 * FORWARD_DELAY_S and shortest_s < 2 * MAX_FORWARD_DELAY_S:
+            return assumption.with_parameters(reversed_by="forward-delay")
+    return assumption
+
+
+def _updelays_s(state: SiteState) -> Iterator[float]:
+    for host in configured_nodes(state):
+        for bond in host.device.lags.values():
+            settings = resolve_bond(host.device, bond)
+            yield int(settings.get("updelay") or settings.get("bond_updelay") or 0) / 1000
 
 
 def _guessed_gateways(gateways: Gateways) -> Iterator[_Limit]:
@@ -76,15 +108,23 @@ def _lone_addresses(subnets: Subnets) -> Iterator[_Limit]:
             yield AssumptionCode.LONE_ADDRESS, reason
 
 
-def _uncompared_tools(old: SiteState, new: SiteState) -> Iterator[_Limit]:
+def _uncompared_tools(old: SiteState, new: SiteState, source: str) -> Iterator[Assumption]:
+    """Yield the changed options of uncompared tools. Only multicast options are known to be ignored."""
+    is_old_release = old.config.major_version < CURRENT_VERSION
     for host in configured_hosts(new):
         before = uncompared_options(old.hosts[host.name].device) if host.name in old.hosts else {}
         for name, options in uncompared_options(host.device).items():
-            if options != before.get(name):
-                reason = (
-                    f"the network tool of {host.name} is assumed to apply the options of {name} as written"
-                )
-                yield AssumptionCode.UNCOMPARED_TOOL, reason
+            if options == before.get(name):
+                continue
+            reason = f"the network tool of {host.name} is assumed to apply the options of {name} as written"
+            assumption = AssumptionCode.UNCOMPARED_TOOL.assumption(file=source, reason=reason)
+            changed = [key for key, value in options.items() if value != before.get(name, {}).get(key)]
+            ignored = [
+                key for key in changed if may_be_ignored(host.device, key, is_old_release=is_old_release)
+            ]
+            if ignored and new.config.transport.needs_multicast:
+                assumption = assumption.with_parameters(reversed_by=" ".join(ignored))
+            yield assumption
 
 
 def _gains_vlan_after_assumed_delay(old: SiteState, new: SiteState) -> bool:
