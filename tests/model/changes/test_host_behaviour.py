@@ -5,6 +5,8 @@ from pathlib import Path
 import pytest
 from multicast_harness import check_change
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.verdict import Claim, Context, can_hide_failure
 from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 
@@ -27,7 +29,8 @@ BOND = (
     " bond-slaves eno1 eno2\n bond-mode 1\n bond-miimon 100\n"
 )
 NETPLAN_BOND = (
-    "network:\n  ethernets:\n    eno1: {}\n    eno2: {}\n  bonds:\n    bond0:\n      interfaces: [eno1, eno2]\n"
+    "network:\n  ethernets:\n    eno1: {}\n    eno2: {}\n"
+    "  bonds:\n    bond0:\n      interfaces: [eno1, eno2]\n"
     "      addresses: [ADDRESS/24]\n      parameters:\n        mii-monitor-interval: 100\n        mode: "
 )
 BRIDGE = "auto vmbr0\niface vmbr0 inet static\n address ADDRESS/24\n bridge-ports eno1\n"
@@ -92,10 +95,11 @@ def test_networkd_may_keep_the_mode_of_a_bond_whose_ports_become_a_lag():
     assert AssumptionCode.KEPT_SETTING in withholding_codes(check_change(old, new))
 
 
-def test_guessed_tool_withholds_the_pass_if_a_need_depends_on_it():
+@pytest.mark.parametrize(
+    "switch", ["", "ip igmp snooping vlan 44 mrouter interface Gi1/0/11\n"], ids=["flooding", "router port"]
+)
+def test_guessed_tool_withholds_the_pass_if_a_need_depends_on_it(switch):
     options = {"transport": "udp", "ports": (PORT,)}
-    switch = "ip igmp snooping vlan 44 mrouter interface Gi1/0/48\ninterface GigabitEthernet1/0/48\n"
-    switch += " switchport mode trunk\n"
     querier = BRIDGE + " bridge-mcquerier 1\n bridge-mcqifaddr 1\n"
     old = site("old", {INTERFACES: querier}, switch=switch + QUERIER, **options)
     new = site("new", {INTERFACES: querier}, switch=switch, **options)
@@ -138,3 +142,15 @@ def test_loss_of_redundancy_is_advised_for_acceptance_only_if_a_link_is_disabled
 
     assert report.status == "failed"
     assert ("--accept-degraded" in report.verdict) is is_advised
+
+
+@pytest.mark.parametrize("uses_multicast", [False, True])
+def test_audit_of_a_multicast_cluster_depends_on_the_tool_that_applies_a_querier(uses_multicast):
+    host = {INTERFACES: BRIDGE + " bridge-mcquerier 1\n"}
+    folder = site("site", host, transport="udp", ports=(PORT,))
+    assert execute(["import", folder, "-o", "site.scenario.yaml"]) == 0
+    plan, *_ = build_all(Path("site.scenario.yaml"))
+    guesses = [entry for entry in plan.assumptions if entry.code is AssumptionCode.USUAL_TOOL]
+
+    context = Context(Claim.AUDIT, uses_multicast=uses_multicast)
+    assert {can_hide_failure(entry, context) for entry in guesses} == {uses_multicast}

@@ -1,5 +1,7 @@
 """The version of the lab's corosync is compared with the versions in the archives."""
 
+from dataclasses import replace
+
 import pytest
 from multicast_harness._internal.engine.netns.persistent import corosync_banner
 from multicast_harness._internal.ingest.load import load_site
@@ -36,3 +38,26 @@ def test_other_version_withholds_a_pass_only_with_short_timers(
 
     context = Context(Claim.CHANGE)
     assert [(entry.parameter("site"), can_hide_failure(entry, context)) for entry in found] == expected
+
+
+@pytest.mark.parametrize(("token", "is_decisive"), [("", True), (" token: 3000\n", False)])
+def test_default_token_of_an_early_release_withholds_only_a_change(tmp_path, monkeypatch, token, is_decisive):
+    monkeypatch.setattr(corosync_banner, "corosync_banner", lambda _: banner("3.1.7"))
+    config = corosync_conf("knet").replace("totem {", f"totem {{\n{token}")
+    files = {"/etc/corosync/corosync.conf": config, "corosync -v": banner("3.0.4")}
+    site = load_site([str(write_site(tmp_path, overrides=dict.fromkeys((1, 2, 3), files)))])
+
+    (entry,) = LabCorosync.of(site).assumptions("replica", site.cluster)
+
+    assert can_hide_failure(entry, Context(Claim.CHANGE)) is is_decisive
+    assert not can_hide_failure(entry, Context(Claim.DIAGNOSIS))
+
+
+def test_new_compression_model_depends_on_the_kronosnet_of_the_site(tmp_path):
+    old = load_site([str(write_site(tmp_path))]).cluster
+    new = replace(old, settings=(*old.settings, ("totem.knet_compression_model", "zstd")))
+
+    (entry,) = LabCorosync().assumptions("replica", old, new)
+
+    assert can_hide_failure(entry, Context(Claim.CHANGE))
+    assert not any(LabCorosync().assumptions("replica", new, new))

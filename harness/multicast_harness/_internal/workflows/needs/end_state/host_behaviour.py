@@ -15,6 +15,7 @@ from multicast_harness._internal.site.host_settings.reloads import kept_mtus, ke
 from multicast_harness._internal.site.host_settings.tool_doubts import guessed_settings
 from multicast_harness._internal.site.host_settings.tools import Tool
 from multicast_harness._internal.workflows.needs.assessment import Assessment, NeedResult
+from multicast_harness._internal.workflows.needs.cablings.snooping import question_about_flooding
 from multicast_harness._internal.workflows.needs.end_state.results import end_state_needs
 from multicast_harness._internal.workflows.needs.end_state.subnets import configured_nodes
 
@@ -48,10 +49,13 @@ def tool_assumptions(old: Assessment, new: Assessment, source: str) -> Iterator[
     if _impaired_need(old, old, old_variant):
         return  # The running site rules that tool out.
     if need := _impaired_need(old, new, new_variant):
-        reason = f"ifupdown2 is assumed, but with the original ifupdown, {need.title} is {need.health}"
-        yield AssumptionCode.USUAL_TOOL.assumption(
-            file=source, reason=reason, reversed_by=Tool.IFUPDOWN.value
-        )
+        effect = f"{need.title} is {need.health}"
+    elif question_about_flooding(old_variant.state, [new_variant.state]):
+        effect = "multicast begins to depend on flooding"
+    else:
+        return
+    reason = f"ifupdown2 is assumed, but with the original ifupdown, {effect}"
+    yield AssumptionCode.USUAL_TOOL.assumption(file=source, reason=reason, reversed_by=Tool.IFUPDOWN.value)
 
 
 def _with_original_ifupdown(assessment: Assessment) -> Assessment:
