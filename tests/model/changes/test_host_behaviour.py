@@ -85,6 +85,12 @@ def test_reload_may_keep_the_value_of_a_removed_line(old_line, new_line, is_kept
     assert report.status == ("unverified" if is_kept else "passed")
 
 
+def test_ifupdown2_resets_a_removed_mtu():
+    old, new = site("old", {INTERFACES: BOND + " mtu 1400\n"}), site("new", {INTERFACES: BOND})
+
+    assert check_change(old, new, network_tool="ifupdown2").status == "passed"
+
+
 def test_networkd_may_keep_the_mode_of_a_bond_whose_ports_become_a_lag():
     member = PORT + " channel-group {0} mode active\n"
     lag = "interface Port-channel{}\n switchport mode access\n switchport access vlan 44\n"

@@ -11,11 +11,14 @@ from collections.abc import Iterator
 from multicast_harness._internal.site.attachments import FrameTracer
 from multicast_harness._internal.site.devices import Bridge, Device, Port
 from multicast_harness._internal.site.host_settings.defaults import bond_mode, resolve_bond, resolve_bridge
-from multicast_harness._internal.site.host_settings.tools import Tool
+from multicast_harness._internal.site.host_settings.tools import IFUPDOWN2, Tool
 
 
 def kept_mtus(old: FrameTracer, new: FrameTracer) -> Iterator[str]:
     """Yield the interfaces whose MTU changes because the files no longer specify it."""
+    tools = new.device.tooling.candidates
+    if tools and set(tools).issubset(IFUPDOWN2):
+        return  # A reload resets such an MTU (``_process_mtu_config_mtu_none`` in addons/address.py).
     for name, interface in new.interfaces.items():
         before = old.interfaces.get(name)
         is_bond_member = interface.master in new.device.lags  # The kernel gives it the MTU of its bond.

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
 from multicast_harness._internal.ingest.configs.read import read
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.site.host_settings.reloads import kept_mtus, kept_options
@@ -29,6 +30,8 @@ def reload_assumptions(old: Assessment, new: Assessment, source: str) -> Iterato
         before = old.state.hosts.get(host.name)
         if before is None or before.configuration is None:
             continue
+        if host.configuration is None or host.configuration.platform is RUNNING_STATE:
+            continue  # The input shows the result of the reload.
         # Even if all nodes keep the MTU, they disagree as soon as one of them boots.
         mtus += [f"the MTU of {name} on {host.name}" for name in kept_mtus(before.tracer, host.tracer)]
         for interface, option in kept_options(before.device, host.device):
