@@ -330,7 +330,9 @@ def flooding_doubts(old: SiteState, states: Iterable[SiteState], source: str) ->
     question = question_about_flooding(old, states)
     if question is not None:
         # A replica has the same profile, so no lab resolves the doubt.
-        yield EndangeredNeed(
+        # The user may know a querier that the input lacks, but only a measurement shows a vendor's default.
+        kind = EndangeredNeed if question.code is AssumptionCode.PROFILE_VALUE else Unverified
+        yield kind(
             file=source, reason=question.text, remedy=question.remedy, code=question.code, needs_input=True
         )
 
