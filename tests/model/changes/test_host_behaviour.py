@@ -160,3 +160,12 @@ def test_audit_of_a_multicast_cluster_depends_on_the_tool_that_applies_a_querier
 
     context = Context(Claim.AUDIT, uses_multicast=uses_multicast)
     assert {can_hide_failure(entry, context) for entry in guesses} == {uses_multicast}
+
+
+def test_port_that_a_node_has_left_may_return_to_its_defaults():
+    host = {INTERFACES: BRIDGE}
+    moved = "interface GigabitEthernet1/0/{0}{1}\n" + PORT.replace("1/0/", "2/0/")
+
+    assert (
+        check_change(site("old", host, ports=(PORT,)), site("new", host, ports=(moved,))).status == "passed"
+    )

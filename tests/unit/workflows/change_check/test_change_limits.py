@@ -210,3 +210,20 @@ def test_new_address_is_a_doubt_without_a_cluster(stanza, expected):
     append("pve1/etc/network/interfaces", stanza)(Files(Path("new")))
 
     assert status_with("unchecked-address", check_change("old", "new")) == expected
+
+
+@pytest.mark.parametrize(("vlans", "status"), [("10,60,100", "passed"), ("10,60", "failed")])
+def test_trunk_of_a_node_may_move_to_an_equivalent_port(vlans, status):
+    shut_down = r"\1 shutdown\ninterface GigabitEthernet1/0/47\n\2"
+    move = sub("cat1.cfg", r"(interface \S+\n)( description pve3 eno1\n)", shut_down)
+    prune = sub("cat1.cfg", r"(pve3 eno1\n(?: .*\n)*? .*allowed vlan )10,60,100", rf"\g<1>{vlans}")
+
+    assert check(move, prune).status == status
+
+
+def test_radius_client_is_no_doubt_about_a_port_move():
+    radius = sub("cat1.cfg", "^hostname .*", r"\g<0>\naaa server radius dynamic-author\n client 192.0.2.7")
+    shut_down = r"\1 shutdown\ninterface GigabitEthernet1/0/47\n\2"
+    move = sub("cat1.cfg", r"(interface \S+\n)( description pve3 eno3\n)", shut_down)
+
+    assert check(move, preparation=[radius]).status == "passed"

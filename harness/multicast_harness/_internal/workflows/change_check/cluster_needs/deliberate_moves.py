@@ -17,6 +17,7 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.names import match_device_name
+from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
 from multicast_harness._internal.workflows.change_check.cluster_needs.gateway_moves import (
     has_no_remaining_user,
 )
@@ -88,7 +89,7 @@ class DeliberateMoves:
         if self._check.comparison.are_met:
             if self._is_new_firewall(loss):
                 return code.assumption(file=file, reason=_ENABLED.format(loss.device))
-            if self._is_move(loss):
+            if self._is_move(loss) or self._moves_cable(loss):
                 return code.assumption(file=file, reason=loss.reason + _MOVED)
             if self._renumbers_gateway(loss):
                 return code.assumption(file=file, reason=loss.reason + _FOLLOWED)
@@ -336,6 +337,21 @@ class DeliberateMoves:
             return False
         return all(_is_idle(self._old.hosts[card.host], card.name) for card in cards)
 
+    def _moves_cable(self, loss: ConnectivityLoss) -> bool:
+        """Return whether the cards on a port move to equivalent ports of the same switch."""
+        cards = list(self._cards_on_port(loss))
+        for card in cards:
+            old, new = self._old.cables[card], self._new.cables[card]
+            if new.switch != old.switch or new.is_guess or new.port in {"", old.port}:
+                return False
+            if card not in self._new.switching.port_of:
+                return False  # The new port is down.
+            before = self._old.switches[old.switch].group(old.port)
+            after = self._new.switches[new.switch].group(new.port)
+            if after.name == before.name or not _can_replace(after, before):
+                return False
+        return bool(cards)
+
     def _is_move(self, loss: ConnectivityLoss) -> bool:
         """Return whether a loss affects only addresses that served the needs, which are met without them."""
         affected = self._affected(loss)
@@ -472,6 +488,13 @@ def _vlan_lines(switch: Switch, port_name: str) -> set[tuple[str, int]]:
             if key in port.lines:
                 lines.add((switch.configuration.ledger.source, port.lines[key]))
     return lines
+
+
+def _can_replace(new: Port, old: Port) -> bool:
+    """Return whether a port forwards all frames of another port, including those of guests."""
+    keeps_vlans = member_vlans(new) >= member_vlans(old) and untagged_vlan(new) == untagged_vlan(old)
+    has_same_filters = (new.acl_in, new.acl_out, new.protected) == (old.acl_in, old.acl_out, old.protected)
+    return keeps_vlans and has_same_filters and new.mtu == old.mtu
 
 
 def _is_idle(host: Host, card: str) -> bool:

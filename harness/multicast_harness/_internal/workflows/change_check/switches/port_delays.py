@@ -56,9 +56,15 @@ def _port_risks(switch: SwitchChange) -> Iterator[_Risk]:
         stays_in_use = is_enabled(switch.new_ports, name) and switch.usage(name).may_have_host
         is_switch_port = before.mode in {"access", "trunk"}
         if stays_in_use and is_switch_port and switch.inventory.is_selected(before):
-            risk = _port_risk(switch, before, switch.new_ports[name])
-            if risk is not None:
+            after = switch.new_ports[name]
+            if not _is_vacated(before, after) and (risk := _port_risk(switch, before, after)):
                 yield risk
+
+
+def _is_vacated(before: Port, after: Port) -> bool:
+    """Return whether a port loses its description and all its VLANs. That loss is evaluated separately."""
+    loses_description = bool(before.description) and not after.description
+    return loses_description and member_vlans(before).isdisjoint(member_vlans(after))
 
 
 def _port_risk(switch: SwitchChange, before: Port, after: Port) -> _Risk | None:

@@ -12,7 +12,7 @@ from multicast_harness._internal.ingest.configs.base.setting_effects.common impo
 
 MANAGEMENT_BLOCK = re.compile(
     r"line|user-interface|console|management|oobm|vrf context management|apply access-list"
-    r"|aaa(?:$| group| authentication-server| server-group| attribute| ias-user)|(?:hw)?tacacs|radius|ldap"
+    r"|aaa(?:$| group| authentication-server| server| attribute| ias-user)|(?:hw)?tacacs|radius|ldap"
     r"|(?:local-user|user-group|user-identity|role|domain) |crypto|pki|public-key|rsa|ssl|key-string|user-key"
     r"|ip (?:ssh pubkey-chain|dns )|username \S+$|netconf|restconf|nxapi|aruba-central|cli-session"
     r"|archive|log config|logging (?:filter|policy|tls-profile)|call-?home|event-monitor|wsma |ip flow-top"
