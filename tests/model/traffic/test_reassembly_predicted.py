@@ -82,3 +82,21 @@ def test_tool_has_an_assumption_if_its_fragments_can_fill_the_memory(tmp_path, t
     (verdict,) = judge(plan, predict(plan).records)
     codes = [item.code for item in verdict.assumptions]
     assert (AssumptionCode.REASSEMBLY_MEMORY in codes) == is_at_risk
+
+
+@pytest.mark.parametrize(("until_s", "is_uncertain"), [(20, False), (30.5, True)])
+def test_total_loss_is_uncertain_when_the_memory_is_about_to_have_room(tmp_path, until_s, is_uncertain):
+    text = scenario_text(window=f"from: 10s, until: {until_s}s", duration_s=40)
+    plan = plan_of(tmp_path, text.replace("result: all", "result: none"))
+    (verdict,) = judge(plan, predict(plan).records)
+    assert verdict.status is Status.PASSED
+    assert [item.code for item in verdict.assumptions] == [AssumptionCode.REASSEMBLY_MEMORY] * is_uncertain
+
+
+def test_random_loss_in_front_of_a_non_member_is_an_assumption(tmp_path):
+    text = scenario_text(rate=1, timeline="[{at: 1s, impair: {between: [c, sw1], loss: 20%}}]")
+    text = text.replace("b: {on: sw1}", "b: {on: sw1}, c: {on: sw1}")
+    plan = plan_of(tmp_path, text.replace("result: all", "to: c, result: none"))
+    (verdict,) = judge(plan, predict(plan).records)
+    assert verdict.status is Status.PASSED
+    assert [item.code for item in verdict.assumptions] == [AssumptionCode.RANDOM_OUTCOME]

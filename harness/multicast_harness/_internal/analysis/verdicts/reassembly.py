@@ -48,8 +48,11 @@ def reassembly_assumptions(
         is_exact = not is_predicted and timeout_s == default_s
         if is_exact or not any(flow.stream.number in subject.streams for flow in own):
             continue
-        was_full_in_lab = not is_predicted and (plan.host(receiver).owner, version) in history.reassembly
-        if was_full_in_lab or _delivers_at_risk(history, subject, own, receiver, max(timeout_s, default_s)):
+        changes = history.reassembly.get((plan.host(receiver).owner, version), [])
+        if is_predicted:  # The model only estimates when the memory becomes full, and when it has room again.
+            from_s, until_s = subject.from_s - _STEP_S, subject.until_s + _STEP_S
+            changes = [change for change in changes if from_s <= change.at_s <= until_s]
+        if changes or _delivers_at_risk(history, subject, own, receiver, max(timeout_s, default_s)):
             yield _assumption(plan, receiver, timeout_s, default_s)
             return
 

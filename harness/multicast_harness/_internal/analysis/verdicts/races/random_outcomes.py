@@ -162,8 +162,9 @@ class RandomOutcomes:
         for sent_s in map(pair.stream.sent_at, (number - 1, number)):
             if evaluated.from_s <= sent_s < evaluated.until_s:
                 trace = explain(self._history, pair.stream, pair.sender, pair.receiver, sent_s)
-                # A datagram adds to the load of an interface even if the host then discards it.
-                results = [hop.passes for hop in (trace.hops[:-1] if is_load else trace.hops)]
+                # Loads and non-members count a datagram at the interface, even if the host then discards it.
+                ends_at_interface = is_load or pair.receiver in pair.stream.watchers
+                results = [hop.passes for hop in (trace.hops[:-1] if ends_at_interface else trace.hops)]
                 if None in results and False not in results:
                     return True
         return False
