@@ -132,6 +132,28 @@ def network_files(members: Sequence[Member]) -> list[Member]:
     return sorted(files, key=lambda member: member.path)
 
 
+def applied_network_files(inputs: Inputs) -> set[Member]:
+    """Return the network files of the hosts whose archives record the state that these files have produced.
+
+    A hook can change the links, the routes and the firewall, so the archive must list all of them.
+    """
+    applied: set[Member] = set()
+    for snapshot in inputs.snapshots:
+        members = [member for member in inputs.members if member.snapshot == snapshot]
+        commands = [member.command for member in members]
+        listings = " ".join(filter(_STATE.fullmatch, commands))
+        has_network = all(word in listings for word in (" link", " addr", " route"))
+        has_firewall = any(map(_FIREWALL.fullmatch, (*commands, *snapshot.absent)))
+        has_gap = any(gap.host == snapshot.host and _lists_state(gap.command) for gap in inputs.unread)
+        if has_network and has_firewall and not has_gap:
+            applied.update(network_files(members))
+    return applied
+
+
+def _lists_state(command: str) -> bool:
+    return bool(_STATE.fullmatch(command) or _FIREWALL.fullmatch(command))
+
+
 def _add_interfaces(
     selection: Selection, root: str, members: Sequence[Member], state: HostState, *, prefers_files: bool
 ) -> None:

@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.flows import FlowSpecified
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import LearnedAddress
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.log_context import LogContext
 from multicast_harness._internal.diagnostics.diagnosis.facts import Fact
+from multicast_harness._internal.diagnostics.diagnosis.review.gaps import GapKind
 from multicast_harness._internal.ingest.bundles import STDIN, InputFileError, Inputs, Member, MemberKind
 from multicast_harness._internal.ingest.file_parser import MAX_OUTPUT_BYTES, FileParser, unreadable
+from multicast_harness._internal.ingest.host_inputs import applied_network_files
 from multicast_harness._internal.ingest.outputs.base.log_lines import is_log_line
 from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput
 from multicast_harness._internal.ingest.outputs.base.text import numbered_lines
@@ -23,6 +27,7 @@ from multicast_harness._internal.terminal import replace_unprintable
 
 LineKey = tuple[str, int]
 """The source and the number of an input line."""
+_FORWARDING_TABLE = re.compile(r"bridge(?: -\w+)* fdb show")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -91,14 +96,21 @@ def parse_members(
     members = {"" if member.name == STDIN else member.name: member for member in inputs.members}
     readings: list[ParsedOutput] = []
     problems: list[Assumption] = []
+    applied_files = applied_network_files(inputs)
     for member in members.values():
         on_progress(replace_unprintable(f"reading {member.name}"))
         try:
-            readings.append(parser.output(member))
+            reading = parser.output(member)
         except InputFileError as error:
             if member.is_named:
                 raise
             problems.append(unreadable(member, error))
+        else:
+            readings.append(_as_applied(reading) if member in applied_files else reading)
+    for member in inputs.kernel_state:
+        if _FORWARDING_TABLE.fullmatch(member.command) and (table := _learned_addresses(member, parser)):
+            members[member.name] = member
+            readings.append(table)
     problems += parser.problems
     readings += _failures(inputs, members)
     unused, reason = unused_corosync_files(inputs, readings, has_flows=bool(flows)), UNUSED
@@ -123,6 +135,31 @@ def parse_members(
         problems=tuple(problems),
         flows=flows,
     )
+
+
+def _as_applied(reading: ParsedOutput) -> ParsedOutput:
+    """Turn the unevaluated lines of a network file into assumptions, because their results are recorded."""
+    gaps = []
+    for gap in reading.gaps:
+        if gap.kind is GapKind.NOT_UNDERSTOOD:
+            reason = f"{gap.reason}, but the archive records the resulting state"
+            gaps.append(replace(gap, kind=GapKind.GUESS, reason=reason))
+        else:
+            gaps.append(gap)
+    return replace(reading, gaps=tuple(gaps))
+
+
+def _learned_addresses(member: Member, parser: FileParser) -> ParsedOutput | None:
+    """Return the learned addresses in a forwarding table, if any. Only a replica reads its other entries."""
+    try:
+        reading = parser.output(member)
+    except InputFileError:
+        return None
+    facts = tuple(fact for fact in reading.facts if isinstance(fact, LearnedAddress))
+    if not facts:
+        return None
+    section = replace(reading.sections[0], facts=facts)
+    return ParsedOutput(source=reading.source, sections=(section,), unknown=())
 
 
 def _failures(inputs: Inputs, members: Container[str]) -> Iterator[ParsedOutput]:

@@ -80,6 +80,7 @@ DEFINITIONS = (
     ports.PORT_FILTERS_CLUSTER,
     queriers.QUERIES_UNANSWERED,
     delivery.MULTICAST_DELAYED,
+    hosts.ADAPTER_RENAMED,
     hosts.INTERFACE_DOWN,
     hosts.ADDRESS_MISSING,
     hosts.NO_ROUTE,

@@ -6,11 +6,12 @@ import codecs
 import re
 from collections import Counter, deque
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from itertools import chain
 from typing import IO
 
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import AdapterNamed
 from multicast_harness._internal.diagnostics.diagnosis.facts import Place
 from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
 from multicast_harness._internal.ingest.outputs.base.journal_json import TIMESTAMP_FIELD
@@ -43,6 +44,10 @@ _MAX_SUBJECTS = 1000
 _NAME = "log of corosync"
 _UNRELATED = "log messages that do not concern the cluster or its network"
 _FLOW_FIELD = re.compile(r" (?:IN|OUT|SRC|DST|PROTO|DPT)=\S*")
+_RENAMED = re.compile(
+    r"(?:(?P<bus>[0-9a-f]{4}:[0-9a-f]{2}:[0-9a-f]{2}\.\d))? (?P<name>[\w.-]{1,15}): "
+    r"renamed from (?P<former>(?:e[mnt]|nic|p\d)[\w.-]{0,13})"
+)
 _CLUSTER_PACKET = re.compile(r"DPT=(?:54[01]\d|4789|8472)\b|DST=(?:2[23]\d\.|ff)|PROTO=(?!TCP|UDP|ICMP )")
 """Matches firewall log entries that may concern a cluster. They can be a small fraction of all entries."""
 
@@ -155,17 +160,25 @@ def read_log(
     scanner = LogScanner(others.take, collected_at=collected_at, is_whole=True)
     context = ContextRecorder(collected_at=collected_at, is_whole=True)
     total = filled = 0
+    namings: dict[tuple[str, str, str], Line] = {}
     for text in _chunks(stream):
         others.prepare(text)
         rows = displayed_lines(text) if _needs_cleaning(text) else text.split("\n")
         scanner.scan(enumerate(rows, start=total + 1))
         context.add(range(total + 1, total + 1 + len(rows)), rows)
+        if host and "renamed from" in text:
+            namings |= _find_namings(rows, first=total + 1)
         total += len(rows)
         filled += len(rows) - rows.count("")
     result = scanner.finish(source, host)
     sections = [Section(name=_NAME, host=host, first=1, last=total, verified=True, facts=result.facts)]
     contexts = context.finish(source, host)
     gaps, lines = list(result.gaps), context.lines | result.lines
+    for (bus, name, former_name), line in namings.items():
+        lines[line.number] = line.text
+        at = Place(source=source, line=line.number)
+        naming = AdapterNamed(where=host, at=at, name=name, former_name=former_name, bus=bus)
+        sections[0] = replace(sections[0], facts=(*sections[0].facts, naming))
     for shape, kept in others.kept_lines():
         lines.update((line.number, line.text) for line in kept)
         for sheet in shape.read(Block(lines=tuple(kept), source=source, host=host), True):
@@ -191,6 +204,15 @@ def read_log(
         log_contexts=contexts,
         quotes=_Quotes(lines),
     )
+
+
+def _find_namings(rows: list[str], first: int) -> dict[tuple[str, str, str], Line]:
+    """Return the last line about each renamed adapter, by its bus address, new name and former name."""
+    namings = {}
+    for number, row in enumerate(rows, start=first):
+        if "renamed from" in row and (match := _RENAMED.search(row, 0, _MAX_LINE_LENGTH)):
+            namings[match["bus"] or "", match["name"], match["former"]] = Line(number=number, text=row)
+    return namings
 
 
 def _needs_cleaning(text: str) -> bool:

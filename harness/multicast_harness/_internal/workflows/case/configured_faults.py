@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from itertools import islice
 
@@ -20,7 +21,11 @@ from multicast_harness._internal.site.changes import FilePatch, SettingKey, Site
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.case.attribution import Keys, attributed_cause, node_port_title
 from multicast_harness._internal.workflows.case.change import propose
-from multicast_harness._internal.workflows.case.host_corrections import HostCorrection, host_corrections
+from multicast_harness._internal.workflows.case.host_corrections import (
+    HostCorrection,
+    host_corrections,
+    rename_cards,
+)
 from multicast_harness._internal.workflows.case.proposals import Proposal
 from multicast_harness._internal.workflows.case.ranking import Ranking, Selection
 from multicast_harness._internal.workflows.case.reading import Reading
@@ -30,7 +35,9 @@ from multicast_harness._internal.workflows.case.site_needs import SiteNeeds, des
 from multicast_harness._internal.workflows.emit.comparison import ALLOWED
 from multicast_harness._internal.workflows.needs.assessment import NeedResult
 from multicast_harness._internal.workflows.needs.delivery import Health
+from multicast_harness._internal.workflows.needs.evidence import current_card_names
 from multicast_harness._internal.workflows.planned.apply import apply_change
+from multicast_harness._internal.workflows.planned.files import NoPatchError, PlannedFiles
 from multicast_harness._internal.workflows.planned.path_patches import mesh_routes
 
 _MAX_SWITCH_CHANGES = 8
@@ -65,8 +72,24 @@ def with_configured_faults(simulation: Simulation, site: Site, reading: Reading)
 
 def host_proposals(needs: SiteNeeds, reading: Reading) -> Iterator[Proposal]:
     """Yield each correction of a setting in which a node differs from corosync.conf or from its peers."""
+    yield from _renaming_proposals(needs, reading)
     for correction in host_corrections(needs.state):
         yield replace(_host_proposal([correction], needs, reading), origin=correction.site)
+
+
+def _renaming_proposals(needs: SiteNeeds, reading: Reading) -> Iterator[Proposal]:
+    """Yield one change that gives all renamed cards their current names in the files of their nodes."""
+    files = PlannedFiles(needs.site)
+    clauses = []
+    for node in needs.state.files:
+        if names := current_card_names(node, needs.site):
+            rename_cards(files, node, names)
+            replacements = join_names([f"{old} with {new}" for old, new in names.items()])
+            clauses.append(f"replace {replacements} in the files of {node}")
+    with suppress(NoPatchError):
+        if patches := list(files.patches()):
+            causes = tuple(cause for cause in reading.faults if cause.key == "adapter-renamed")
+            yield replace(propose(", and ".join(clauses), patches), causes=causes)
 
 
 def trunk_proposals(reading: Reading) -> Iterator[Proposal]:

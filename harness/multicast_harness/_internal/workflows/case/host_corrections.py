@@ -8,11 +8,16 @@ from dataclasses import dataclass
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host, OwnAddress
 from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.secrets import HIDDEN
 from multicast_harness._internal.site.ceph import CephConfig
 from multicast_harness._internal.site.changes import HostCommands
 from multicast_harness._internal.site.host_settings.interfaces import bond_options
 from multicast_harness._internal.workflows.case.attribution import SIZE_CAUSES, VLAN_CAUSES, Keys
+from multicast_harness._internal.workflows.needs.card_names import reference_to
 from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses
+from multicast_harness._internal.workflows.planned.files import PlannedFiles, device_path
+from multicast_harness._internal.workflows.planned.firewalls import is_firewall_file
+from multicast_harness._internal.workflows.planned.network import host_network_files
 
 _ADDRESS_CAUSES = ("address-missing",)
 _PREFIX, _VLAN, _MTU, _MODE = "prefix length", "VLAN ID", "MTU", "bond mode"
@@ -54,6 +59,26 @@ def host_corrections(state: SiteState) -> list[HostCorrection]:
     if state.ceph:
         found += _ceph_differences(hosts, state.ceph)
     return list(dict.fromkeys(found))
+
+
+def rename_cards(files: PlannedFiles, host: str, names: Mapping[str, str]) -> None:
+    """Replace the former names of some cards in the network and firewall files of their host."""
+    members = host_network_files(files, host)
+    for member in files.of_host(host):
+        path = device_path(member)
+        is_shared = path.startswith("/etc/pve/firewall/")  # The other nodes may still use the former names.
+        if (is_firewall_file(path) or path.endswith("/keepalived.conf")) and not is_shared:
+            members.append(member)
+    for member in members:
+        lines = []
+        for line in files.text(member).split("\n"):
+            renamed = line
+            for old, new in names.items():
+                renamed = reference_to(old).sub(new, renamed)
+            # A patch cannot contain a line of which the collector has hidden a part.
+            lines.append(line if HIDDEN in line else renamed)
+        if (text := "\n".join(lines)) != files.text(member):
+            files.update(member, text, host)
 
 
 def _ceph_differences(hosts: Sequence[Host], ceph: CephConfig) -> Iterator[HostCorrection]:

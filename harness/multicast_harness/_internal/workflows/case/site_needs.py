@@ -17,6 +17,7 @@ from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.workflows.needs.assessment import Assessment, NeedResult, Pair
 from multicast_harness._internal.workflows.needs.catalogue import QUORUM, SSH
 from multicast_harness._internal.workflows.needs.delivery import Health
+from multicast_harness._internal.workflows.needs.end_state.results import end_state_needs
 from multicast_harness._internal.workflows.needs.evidence import listing_of
 from multicast_harness._internal.workflows.needs.running_state import unusable_interfaces
 from multicast_harness._internal.workflows.needs.state import SiteState
@@ -72,7 +73,8 @@ class SiteNeeds:
         self.versions = resolve_versions((self.site, self.site))
         self.state = self.versions.states[0]
         self._unplugged = _unusual_cards(self.state, isolated)
-        self._needs = self._assess(self.state)
+        self._start = self._assess(self.state)
+        self._needs = self._start.needs
         self.unmet = _unmet(self._needs)
 
     def restored_needs(self, applied: SiteChange) -> NeedEffect:
@@ -83,7 +85,10 @@ class SiteNeeds:
             state = resolve_versions(apply_edits(self.site, planned_site(applied, self.site))).states[1]
         except HarnessError:
             return NeedEffect()
-        after = self._assess(state)
+        end = self._assess(state)
+        if _impairs_addresses(self._start, end):
+            return NeedEffect(impairs_need=True)
+        after = end.needs
         restored: set[_Item] = set()
         for name, need in after.items():
             before = self._needs.get(name)
@@ -105,11 +110,11 @@ class SiteNeeds:
         names = {name for name, _ in effect.diagnosed}
         return [need for name, need in self.unmet.items() if name in names]
 
-    def _assess(self, state: SiteState) -> Mapping[str, NeedResult]:
+    def _assess(self, state: SiteState) -> Assessment:
         if self._listed is not None:
             hosts = {name: self._with_down_interfaces(host) for name, host in state.hosts.items()}
             state = replace(state, hosts=hosts)
-        return Assessment(state).needs
+        return Assessment(state)
 
     def _with_down_interfaces(self, host: Host) -> Host:
         if host.configuration is None:
@@ -117,6 +122,16 @@ class SiteNeeds:
         listing = listing_of(host.name, self._listed or (), self.site)
         unplugged = {card.name for card in self._unplugged if card.host == host.name}
         return replace(host, down=host.down | unplugged | unusable_interfaces(host, listing, self.state))
+
+
+def _impairs_addresses(start: Assessment, end: Assessment) -> bool:
+    """Return whether a change breaks a subnet, a gateway or a name that the cluster itself may not use."""
+    before, after = end_state_needs(start, end)
+    for name, need in after.items():
+        is_broken = need.health is Health.BROKEN and not need.is_guess
+        if is_broken and need.is_worse_than(before.get(name)) and name not in end.state.setting.ignored:
+            return True
+    return False
 
 
 def _unmet(needs: Mapping[str, NeedResult]) -> dict[str, NeedResult]:

@@ -1,12 +1,13 @@
 """Detect that a change renames the network cards of a host, either completely or in part.
 
-The files do not show which card has which name, so the results are only grounds for a review.
+The files do not show which card has which name. Without an archive that identifies the cards, the results
+are only grounds for a review.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Hashable, Iterator
+from collections.abc import Hashable, Iterator, Mapping
 
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.outputs.base.text import Line
@@ -14,14 +15,16 @@ from multicast_harness._internal.site.attachments import FrameTracer
 from multicast_harness._internal.site.hosts import HostInterface
 
 
-def renamed_cards(old: FrameTracer, new: FrameTracer) -> dict[str, str]:
+def renamed_cards(old: FrameTracer, new: FrameTracer, identified: Mapping[str, str]) -> dict[str, str]:
     """Return the new name of each card that a card with the same role and another naming scheme replaces.
 
-    Two names of the same scheme, such as eno1 and eno2, belong to different cards.
+    Two names of the same scheme, such as eno1 and eno2, belong to different cards. The names in
+    ``identified`` come from an archive, and apply whichever role the files give to the card.
     """
-    unmatched_new_cards = _cards_only_in(new, old)
-    renamed = {}
-    for old_card in _cards_only_in(old, new):
+    renamed = {was: now for was, now in identified.items() if was in old.interfaces and now in new.interfaces}
+    unmatched_new_cards = [card for card in _cards_only_in(new, old) if card.name not in identified.values()]
+    unmatched_old_cards = [card for card in _cards_only_in(old, new) if card.name not in identified]
+    for old_card in unmatched_old_cards:
         for new_card in unmatched_new_cards:
             has_same_role = _role(old_card, old) == _role(new_card, new)
             if has_same_role and _scheme(old_card) != _scheme(new_card):
@@ -45,13 +48,18 @@ def orphaned_cards(old: FrameTracer, new: FrameTracer) -> Iterator[str]:
 
 def lines_naming(configuration: Configuration, name: str) -> tuple[Line, ...]:
     """Return the lines that refer to an interface, or to a VLAN interface that is named after it."""
-    reference = re.compile(rf"(?<![\w.-]){re.escape(name)}(?:\.\d+)?(?![\w.-])")
+    reference = reference_to(name)
     lines = []
     for line in configuration.ledger.lines:
         without_comment, _, _ = line.text.partition("#")
         if reference.search(without_comment):
             lines.append(line)
     return tuple(lines)
+
+
+def reference_to(name: str) -> re.Pattern[str]:
+    """Return a pattern for the name of an interface, alone or at the start of a VLAN interface's name."""
+    return re.compile(rf"(?<![\w.-]){re.escape(name)}(?=(?:\.\d+)?(?![\w.-]))")
 
 
 def _cards_only_in(host: FrameTracer, other: FrameTracer) -> list[HostInterface]:

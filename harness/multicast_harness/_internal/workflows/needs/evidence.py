@@ -8,8 +8,11 @@ from functools import lru_cache
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import Interface
+from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.configured_state import deviations
+from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.identities import renamed_adapters
 from multicast_harness._internal.ingest.bundles import MemberKind
 from multicast_harness._internal.ingest.file_parser import FileStatus
+from multicast_harness._internal.ingest.host_inputs import applied_network_files
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.workflows.health.observation import observe_present
@@ -63,6 +66,38 @@ def listing_of(host: str, interfaces: Iterable[Interface], site: Site) -> dict[s
     """Return the listed interfaces of one host by their names, including the alternative names."""
     listing: dict[str, Interface] = {}
     for interface in interfaces:
-        if match_device_name(site.aliases.get(interface.where, interface.where), [host]):
+        if is_same_host(interface.where, host, site):
             listing.update(dict.fromkeys((interface.name, *interface.altnames), interface))
     return listing
+
+
+def is_same_host(collected: str, host: str, site: Site) -> bool:
+    """Return whether the host name of an archive refers to a host of a site."""
+    return bool(match_device_name(site.aliases.get(collected, collected), [host]))
+
+
+def current_card_names(host: str, site: Site) -> dict[str, str]:
+    """Return the name that each renamed card of a host already has, by the name that its files use."""
+    evidence = read_evidence(site) if site.inputs.snapshots else None
+    if evidence is None:
+        return {}
+    names = {}
+    for collected, renamed in evidence.facts.derived(renamed_adapters).items():
+        if is_same_host(collected, host, site):
+            names.update({each.old_name: each.adapter.name for each in renamed})
+    return names
+
+
+def has_settled_hooks(host: str, site: Site) -> bool:
+    """Return whether the archive of a host records the results of its hooks.
+
+    A setting that differs from the files may come from a hook, which would then change it again.
+    """
+    if not any(is_same_host(member.host, host, site) for member in applied_network_files(site.inputs)):
+        return False
+    evidence = read_evidence(site)
+    assert evidence is not None, "the site has an archive"
+    for deviation in evidence.facts.derived(deviations):
+        if not deviation.adapter and is_same_host(deviation.host.name, host, site):
+            return False
+    return True

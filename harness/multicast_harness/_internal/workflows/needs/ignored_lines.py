@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.configs.base.classify import REFERENCED_OBJECT
@@ -22,11 +22,14 @@ from multicast_harness._internal.ingest.draft.site_network.assumptions import ig
 from multicast_harness._internal.ingest.draft.site_network.builder import build_network
 from multicast_harness._internal.ingest.draft.site_network.switches import Switch
 from multicast_harness._internal.ingest.draft.switches.assumptions import failover_lines
+from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.net.protocols.firewall.loading import load_ruleset
 from multicast_harness._internal.net.protocols.firewall.rules import Ruleset
 from multicast_harness._internal.plan.types.devices import FirewallCommand
+from multicast_harness._internal.secrets.files import is_hook
 from multicast_harness._internal.site.devices import VlanFilter
+from multicast_harness._internal.workflows.needs.evidence import has_settled_hooks
 from multicast_harness._internal.workflows.needs.state import SiteState
 
 _SELECTORS = {
@@ -56,9 +59,12 @@ class IgnoredLine:
 
 
 class IgnoredLines:
-    """The ignored lines in all ``versions`` of a site, from which the states of a rollout are combined."""
+    """The ignored lines in all ``versions`` of a site, from which the states of a rollout are combined.
 
-    def __init__(self, versions: Sequence[SiteState]) -> None:
+    ``old`` is the input of the first version.
+    """
+
+    def __init__(self, versions: Sequence[SiteState], old: Site) -> None:
         self._by_file: dict[int, list[IgnoredLine]] = {}
         """The lines of each configuration, by its identity."""
         self._versions = versions  # They keep the configurations alive, so that the identities stay valid.
@@ -67,8 +73,10 @@ class IgnoredLines:
             for name, host in state.hosts.items():
                 if host.configuration is not None:
                     has_zones = _has_firewalld_files(state, name)
-                    lines = _host_lines(host.configuration, has_zones=has_zones)
-                    self._by_file.setdefault(id(host.configuration), list(lines))
+                    lines = list(_host_lines(host.configuration, has_zones=has_zones))
+                    if lines and has_settled_hooks(name, old):
+                        lines = [_limited_to_stanza(line, host.configuration) for line in lines]
+                    self._by_file.setdefault(id(host.configuration), lines)
 
     def __bool__(self) -> bool:
         return any(self._by_file.values())
@@ -156,6 +164,33 @@ def _host_lines(configuration: Configuration, *, has_zones: bool) -> Iterator[Ig
     for interface, selector, assumption in filtering_settings(configuration):
         scope = LineScope(subjects=frozenset({interface}))
         yield IgnoredLine(assumption=assumption, scope=scope, selector=selector)
+
+
+def _limited_to_stanza(ignored: IgnoredLine, configuration: Configuration) -> IgnoredLine:
+    """Limit a hook that has already run to its own interface, for which a step may run it again."""
+    if ignored.scope.subjects or ignored.ruleset is not None:
+        return ignored
+    for line in configuration.ledger.lines:
+        if line.number == ignored.assumption.line and is_hook(line.text):
+            interface = stanza_of(configuration, line)
+            # The stanza of the loopback is the usual place for commands that concern the whole host.
+            if interface is not None and interface != "lo":
+                return replace(ignored, scope=LineScope(subjects=frozenset({interface})))
+    return ignored
+
+
+def stanza_of(configuration: Configuration, line: Line) -> str | None:
+    """Return the interface whose stanza contains a line, or None if no stanza does.
+
+    The parser gives an unknown hook no subject.
+    """
+    ledger = configuration.ledger
+    for earlier in reversed(ledger.lines):
+        begins_stanza = earlier.text.split()[:1] == ["iface"]
+        if begins_stanza and earlier.number < line.number:
+            interfaces = ledger.subjects(earlier)
+            return interfaces[0] if interfaces else None
+    return None
 
 
 def _hook_ruleset(line: Line) -> Ruleset | None:

@@ -37,6 +37,15 @@ def predict_pattern(assessment: Assessment) -> HealthPattern:
     return HealthPattern(holds=holds, description=_describe(assessment))
 
 
+def loses_large_packets(assessment: Assessment) -> bool:
+    """Return whether an MTU is too small for the packets on any link of corosync."""
+    for link, connection in _connections(assessment.state):
+        outcome = assessment.outcome(connection)
+        if link is not None and outcome.health is Health.BROKEN and outcome.mtu:
+            return True
+    return False
+
+
 def _connections(state: SiteState) -> Iterator[tuple[int | None, Connection]]:
     """Yield each connection of corosync with the number of its link, which is None for the quorum device."""
     for need in corosync_needs(state):

@@ -62,6 +62,8 @@ def unusable_interfaces(host: Host, listing: Mapping[str, Interface], start: Sit
             unusable.add(name)
     for name in _cards(host) if listing else ():
         is_unplugged = name not in listing or _lacks_carrier(listing[name])
+        # A card that is down under another name shows that the network tool ignores alternative names.
+        is_unplugged |= name in listing and listing[name].name != name and not listing[name].is_enabled
         is_explained = name in listing and _is_shut_down(Card(host.name, name), start)
         if is_unplugged and not is_explained:
             unusable.add(name)

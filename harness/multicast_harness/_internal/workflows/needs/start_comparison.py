@@ -20,7 +20,11 @@ from multicast_harness._internal.workflows.health.symptom import Symptom
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.catalogue import QUORUM_DEVICE
 from multicast_harness._internal.workflows.needs.evidence import read_evidence
-from multicast_harness._internal.workflows.needs.predicted_health import predict_pattern, tracked_properties
+from multicast_harness._internal.workflows.needs.predicted_health import (
+    loses_large_packets,
+    predict_pattern,
+    tracked_properties,
+)
 from multicast_harness._internal.workflows.needs.running_state import with_daemons, with_listed_interfaces
 from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses
 
@@ -65,6 +69,9 @@ def start_mismatches(
     differences = [
         key for key in differences if key.aspect is not Aspect.MULTICAST or not observed.holds[key]
     ]
+    # A ring that loses only large packets works until it has a large message, so it may or may not stall.
+    if loses_large_packets(start):
+        differences = [key for key in differences if not _depends_on_load(key)]
     # The model and a lab open new connections, whereas a running cluster may survive on its old ones.
     tracked = {key for key in tracked_properties(start) if observed.holds.get(key)} if differences else set()
     if keeps_connections:
@@ -115,6 +122,10 @@ def _lab_pattern(start: Assessment, measured: Symptom) -> HealthPattern:
             holds[Property(Aspect.MULTICAST, (first, second))] = True
             holds[Property(Aspect.MULTICAST, (second, first))] = True
     return replace(pattern, holds=holds)
+
+
+def _depends_on_load(key: Property) -> bool:
+    return key == RING or key.aspect is Aspect.RECEPTION
 
 
 def _is_ignored(key: Property, state: SiteState) -> bool:

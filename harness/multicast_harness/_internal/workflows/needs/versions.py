@@ -38,6 +38,7 @@ from multicast_harness._internal.workflows.needs.cluster_versions import (
     resolve_clusters,
     version_assumptions,
 )
+from multicast_harness._internal.workflows.needs.evidence import current_card_names
 from multicast_harness._internal.workflows.needs.flows import NamedFlow, parse_named_flow
 from multicast_harness._internal.workflows.needs.outside_hosts import (
     OutsideHosts,
@@ -316,8 +317,8 @@ class _Resolver:
         for name, configuration in self._host_configurations(index).items():
             before = old[name].configuration if name in old else None
             hosts[name] = self._host(index, name, configuration, before)
-            if before is not None:
-                _reconnect_renamed_cards(wiring, hosts[name], before)
+            if before is not None and before is not configuration:
+                _reconnect_renamed_cards(wiring, hosts[name], before, self._old_site)
         wiring.connect(list(hosts.values()), self._labels, _switched_links(config, hosts))
 
         # A host with files shows the prefix length of a subnet. A stand-in with a known port shows its VLAN,
@@ -500,9 +501,10 @@ def _vlans_of_all_versions(
     return frozenset(vlans)
 
 
-def _reconnect_renamed_cards(wiring: Wiring, host: Host, before: Configuration) -> None:
+def _reconnect_renamed_cards(wiring: Wiring, host: Host, before: Configuration, old: Site) -> None:
     """Add the cable of each renamed card of a host to ``wiring`` under the card's new name."""
-    for old_name, new_name in renamed_cards(FrameTracer(before.device), host.tracer).items():
+    identified = current_card_names(host.name, old)
+    for old_name, new_name in renamed_cards(FrameTracer(before.device), host.tracer, identified).items():
         cable = wiring.cables.get(Card(host.name, old_name))
         if cable is not None:
             wiring.cables.setdefault(Card(host.name, new_name), cable)

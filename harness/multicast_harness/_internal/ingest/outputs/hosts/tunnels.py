@@ -1,4 +1,4 @@
-"""Finds the multicast groups in the forwarding tables of VXLAN interfaces, which ``bridge fdb`` prints.
+"""Finds the learned addresses of bridges and the groups of VXLAN interfaces in the output of ``bridge fdb``.
 
 The entry for 00:00:00:00:00:00 gives the destination of unknown and broadcast frames. If that destination is
 a multicast group, all flooded cluster traffic depends on multicast in the underlay network.
@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import LearnedAddress
 from multicast_harness._internal.diagnostics.diagnosis.facts import TunnelGroup
 from multicast_harness._internal.ingest.outputs.base.networks import is_group
 from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
@@ -21,9 +22,11 @@ def _fdb(sheet: ParseContext) -> None:
     named = _COMMAND.search(sheet.block.command)
     for entry in FORWARDING.from_text(sheet.block.lines):
         at, options = place_of(sheet, entry), entry.options
+        interface = options.get("dev", named[1] if named else "")
         if is_group(options.get("dst", "")):
-            interface = options.get("dev", named[1] if named else "")
             sheet.add(at, TunnelGroup, group=options["dst"], interface=interface, via=options.get("via", ""))
+        elif "master" in options and options.keys().isdisjoint({"permanent", "static"}):
+            sheet.add(at, LearnedAddress, mac=entry.mac, port=interface)
 
 
 FORMATS = (

@@ -13,6 +13,8 @@ from multicast_harness._internal.diagnostics.diagnosis.cause_types import (
     Cause,
     Level,
 )
+from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.configured_state import missing_adapters
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.delivery_findings import (
     find_cluster_loss_before_expiry,
 )
@@ -76,6 +78,10 @@ _LOOK_ELSEWHERE = (
 _CHECK_SWITCHES = "Check the switches and the cabling first, because a replica of the hosts is healthy."
 _CHECK_ABSENT = "Run `mcast collect` on {} too, because the fault can be there or in the network."
 _PREDICTION = "The result is a prediction of the rules and the model."
+_MISSING_ADAPTERS = (
+    "No adapter has the name that the files use for {}, and the experiments would have to guess the cabling. "
+    "Rehearse the corrected files instead."
+)
 _OUT_OF_TIME = "The time limit ended the experiments, so their findings are incomplete; raise --lab-within."
 
 
@@ -203,8 +209,8 @@ def replicate(
     has_fault = _needs_cluster(reading, observed) or _has_vrrp_fault(reading) or _reported_flows(reading)
     if not has_state or not has_fault:
         return None
-    if within_s == 0:
-        return _not_attempted("Labs are turned off; allow them to find the cause by experiment.")
+    if reason := _why_not_attempted(reading, within_s):
+        return _not_attempted(reason)
     for gap in reading.material.inputs.unread:
         if has_archive_suffix(gap.name):
             return _failed(replace_unprintable(f"{gap.name}: {gap.reason}, or leave it out"))
@@ -223,6 +229,14 @@ def replicate(
     except HarnessError as error:
         return _failed(describe_error(error))
     return _with_next_step(reading, investigation, _report(investigation))
+
+
+def _why_not_attempted(reading: Reading, within_s: float | None) -> str:
+    """Return the reason why no experiment may run, or an empty string."""
+    if missing := missing_adapters(reading.facts):
+        names = join_names(sorted({f"{each.adapter} of {each.host.label}" for each in missing}))
+        return _MISSING_ADAPTERS.format(names)
+    return "Labs are turned off; allow them to find the cause by experiment." if within_s == 0 else ""
 
 
 def _hinted_hosts(reading: Reading) -> list[str]:

@@ -67,7 +67,7 @@ class LineDependencies:
     ) -> None:
         self._trace = trace
         self._old, self._sites, self._possible_ports = versions[0], sites, possible_ports
-        self._lines = IgnoredLines(versions)
+        self._lines = IgnoredLines(versions, sites[0])
 
     def doubts(self, states: Iterable[SiteState]) -> list[Unverified]:
         """Return a finding for each line on which any of some states depends."""

@@ -59,6 +59,7 @@ from multicast_harness._internal.workflows.change_check.inventory import Invento
 from multicast_harness._internal.workflows.change_check.line_diff import SettingChange, Unverified
 from multicast_harness._internal.workflows.change_check.losses import ConnectivityLoss, MovedGateway
 from multicast_harness._internal.workflows.change_check.pairing import DevicePair
+from multicast_harness._internal.workflows.needs.evidence import current_card_names
 
 _MAX_PARSES = 60
 """The limit on the partly reverted files that are parsed to find the lines behind one difference."""
@@ -109,6 +110,7 @@ def host_findings(
         surroundings = replace(
             _surroundings(name, pair, pairs, inventory),
             firewall_words=firewall_words,
+            card_names=current_card_names(name, old_site),
             vnets=vnets,
             packet_limits=packet_limits,
             matched_bonds={bond for source, bond in matched_bonds if source == pair.new.ledger.source},

@@ -86,7 +86,7 @@ class HostComparison:
         down = inactive_interfaces(new, old)
         self._old_tracer = FrameTracer(old.device, down_interfaces(old.device))
         self._new_tracer = FrameTracer(new.device, down)
-        self._renamed_cards = renamed_cards(self._old_tracer, self._new_tracer)
+        self._renamed_cards = renamed_cards(self._old_tracer, self._new_tracer, site.card_names)
         self._undiverted = FrameTracer(new.device, down, diverts=False)
         self._old_addresses = usable_addresses(old, self._old_tracer)
         self._new_addresses = usable_addresses(new, self._new_tracer)
@@ -117,6 +117,8 @@ class HostComparison:
     def _compare_names(self) -> Iterator[HostDifference]:
         """Yield the cards and the virtual interfaces that get another name."""
         for old, new in self._renamed_cards.items():
+            if old in self._site.card_names:
+                continue  # The card already has its new name.
             reason = f"{old} is replaced with {new}, which works only if the card is renamed at the same time"
             yield HostDifference(Severity.UNVERIFIED, interface=old, subject="name", reason=reason)
         for name in orphaned_cards(self._old_tracer, self._new_tracer):

@@ -7,12 +7,12 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
-from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.host_settings.defaults import KERNEL_DEFAULTS
 from multicast_harness._internal.site.host_settings.interfaces import ActiveInterface
 from multicast_harness._internal.site.host_settings.options import ARP_MONITOR
 from multicast_harness._internal.site.hosts import BRIDGE_PORT
 from multicast_harness._internal.workflows.change_check.line_diff import changed_settings
+from multicast_harness._internal.workflows.needs.ignored_lines import stanza_of
 
 BOND_RESTART_DEFAULTS = {
     option: KERNEL_DEFAULTS["bond"][option] for option in ("lacp_rate", "xmit_hash_policy", "min_links")
@@ -92,7 +92,8 @@ class NetworkChange:
             if setting.subjects:
                 names.add(setting.subjects[0])
                 continue
-            interface = _stanza_of(host, setting.line)
+            assert host.configuration is not None
+            interface = stanza_of(host.configuration, setting.line)
             if interface is not None:
                 names.add(interface)
         return names
@@ -151,21 +152,6 @@ class NetworkChange:
 def _fixed_attributes(interface: ActiveInterface) -> tuple[object, ...]:
     """Return the attributes that can be set only when an interface is created."""
     return interface.kind, interface.is_ovs, interface.parent, interface.vlan
-
-
-def _stanza_of(host: Host, line: Line) -> str | None:
-    """Return the interface whose stanza contains a line, or None if no stanza does.
-
-    The parser gives an unknown hook no subject.
-    """
-    assert host.configuration is not None
-    ledger = host.configuration.ledger
-    for earlier in reversed(ledger.lines):
-        begins_stanza = earlier.text.split()[:1] == ["iface"]
-        if begins_stanza and earlier.number < line.number:
-            interfaces = ledger.subjects(earlier)
-            return interfaces[0] if interfaces else None
-    return None
 
 
 def has_new_mtu(old: ActiveInterface, new: ActiveInterface) -> bool:

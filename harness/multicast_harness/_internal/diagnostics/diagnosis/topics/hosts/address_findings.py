@@ -36,6 +36,7 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_state i
     Prefix,
     host_states,
 )
+from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.identities import find_mac_owner
 
 _STRICT = 1
 _MULTICAST = ip_network("224.0.0.0/4")
@@ -485,10 +486,20 @@ def find_wrong_neighbours(case: FactIndex) -> Iterator[Graded]:
                 _static_entry(path, owner, entry),
             )
         elif path.link in direct_links:
-            text = f"another device ({entry.mac}) answers for {entry.address}, the address of {peer.name}"
-            finding = _duplicate(owner, text, (entry, owner.stack[0]))
-            text += f", according to the neighbour table of {path.host.label}"
+            finding = _other_device(case, owner, entry, peer.name)
+            text = f"{finding.text}, according to the neighbour table of {path.host.label}"
             yield by_health(peer.health, unknown=Weight.SUGGESTS), replace(finding, text=text)
+
+
+def _other_device(case: FactIndex, owner: ClusterPath, entry: Neighbour, node: str) -> RuleFinding:
+    """Report the device that answers for the address of a node, by its name if the input shows it."""
+    claim = f"answers for {entry.address}, the address of {node}"
+    device = find_mac_owner(case, entry.mac)
+    if device is None:
+        return _duplicate(owner, f"another device ({entry.mac}) {claim}", (entry, owner.stack[0]))
+    finding = _duplicate(owner, f"{device.describe()} {claim}", (entry, owner.stack[0], device.fact))
+    remedy = f"remove {entry.address} from {device.describe()}, whose MAC address is {entry.mac}"
+    return replace(finding, remedy=remedy)
 
 
 def _static_entry(path: ClusterPath, owner: ClusterPath, entry: Neighbour) -> RuleFinding:

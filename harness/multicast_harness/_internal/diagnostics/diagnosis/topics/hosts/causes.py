@@ -20,6 +20,7 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.hosts import path_
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.configured_state import (
     Part,
     find_deviations,
+    find_renamed_adapters,
 )
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast import flow_findings as flows
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast import host_findings as hosts
@@ -117,6 +118,28 @@ INTERFACE_DOWN = define(
     *graded(paths.find_interfaces_down, "no frame passes an interface in this state"),
     *graded(fragments.find_dead_interfaces,
             "the input does not show whether the cluster uses this interface"),
+)  # fmt: skip
+
+ADAPTER_RENAMED = define(
+    KnownCause(
+        key="adapter-renamed",
+        title="a network adapter has a new name, but the node's files use the old one",
+        command="ip -d link; journalctl -k | grep 'renamed from'",
+        at="on the affected node",
+        tells="the old name is missing, and an adapter with the new name is down",
+        remedy="replace the old name in the network and firewall files, and apply them",
+        explains=(
+            "interface-down",
+            "address-missing",
+            "no-route",
+            "bridge-port-blocked",
+            "bond-degraded",
+            *_STARTUP,
+            *_UNREACHABLE,
+            *_NO_MULTICAST,
+        ),
+    ),
+    *graded(find_renamed_adapters, "a network tool cannot configure an adapter under a former name"),
 )  # fmt: skip
 
 ADDRESS_MISSING = define(

@@ -11,12 +11,16 @@ from ipaddress import ip_interface
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import ConfiguredInterface, Interface
+from multicast_harness._internal.diagnostics.diagnosis.facts import Fact
 from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names
 from multicast_harness._internal.diagnostics.diagnosis.graded_findings import Check, Graded, by_health, shell
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import cluster_paths
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_state import HostState, host_states
-from multicast_harness._internal.site.hosts import is_for_guests
+from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.identities import (
+    renamed_adapters,
+    unused_adapters,
+)
 from multicast_harness._internal.site.vlan_ranges import format_ranges
 
 
@@ -40,6 +44,8 @@ class Deviation:
     finding: RuleFinding
     is_cut_off: bool = False
     """Whether the interface cannot carry any traffic as a result."""
+    adapter: str = ""
+    """The configured name of the adapter that is missing or unused."""
 
 
 def deviations(case: FactIndex) -> list[Deviation]:
@@ -74,6 +80,45 @@ def find_deviations(part: Part) -> Check:
                 yield _weight(case, deviation), deviation.finding
 
     return check
+
+
+def find_renamed_adapters(case: FactIndex) -> Iterator[Graded]:
+    """Find the hosts whose files still use the former names of their adapters."""
+    for host, renamed in case.derived(renamed_adapters).items():
+        old_names = [each.old_name for each in renamed]
+        effects = [each for each in case.derived(deviations) if each.host.name == host]
+        effects = [effect for effect in effects if effect.adapter in old_names]
+        weights = [weight for effect in effects if (weight := _weight(case, effect)) is not None]
+        if not weights:
+            continue
+        label = effects[0].host.label
+        new_names = join_names(each.adapter.name for each in renamed)
+        verb = "is" if len(renamed) == 1 else "are"
+        title = f"{join_names(old_names)} of {label} {verb} now {new_names}"
+        reasons = "; ".join(dict.fromkeys(each.reason for each in renamed))
+        facts: list[Fact] = [effect.configured for effect in effects]
+        for each in renamed:
+            facts += (each.adapter, *each.facts)
+        replacements = join_names(f"{each.old_name} with {each.adapter.name}" for each in renamed)
+        finding = RuleFinding(
+            text=f"{title}, but the files of {label} have not been updated: {reasons}",
+            facts=tuple(dict.fromkeys(facts)),
+            site=FaultSite(host=host),
+            title=title,
+            at=f"on {label}",
+            remedy=f"replace {replacements} in the files of {label}, and apply them",
+        )
+        yield max(weights), finding
+
+
+def missing_adapters(case: FactIndex) -> list[Deviation]:
+    """Return the deviations in which the cluster lacks an adapter, which may be one of the unused ones."""
+    found = []
+    for deviation in case.derived(deviations):
+        is_missing = deviation.adapter and deviation.adapter not in deviation.host.interfaces
+        if is_missing and unused_adapters(deviation.host) and _weight(case, deviation) is not None:
+            found.append(deviation)
+    return found
 
 
 def _weight(case: FactIndex, deviation: Deviation) -> Weight | None:
@@ -144,7 +189,8 @@ class _Comparison:
             if port is not None and port.mtu is not None and port.master != running.name:
                 state = f"belongs to {port.master}" if port.master else "is not enslaved"
                 problem = f"is configured with the {role} {name}, which {state}"
-                yield _with_enslaving(self._deviation(part, problem, port, is_cut_off=not present), port)
+                deviation = self._deviation(part, problem, port, is_cut_off=not present)
+                yield _with_enslaving(replace(deviation, adapter=name), port)
             elif port is None and self._is_complete:
                 problem = f"is configured with the {role} {name}, which does not exist"
                 is_cut_off = not present and running.mtu is not None
@@ -155,7 +201,9 @@ class _Comparison:
         for address in self._configured.addresses if running.addresses is not None else ():
             # ``ip -4`` and ``ip -6`` list only one family, and print no MAC addresses.
             if running.mac and self._lacks(address):
-                yield self._deviation(Part.ADDRESS, f"lacks its configured address {address}", running)
+                deviation = self._deviation(Part.ADDRESS, f"lacks its configured address {address}", running)
+                is_unused = running.name != self._name and not running.is_enabled
+                yield replace(deviation, adapter=self._name, is_cut_off=True) if is_unused else deviation
 
     def _differing_settings(self, running: Interface) -> Iterator[tuple[str, object, object]]:
         """Yield the name, the running value and the configured value of each setting that differs."""
@@ -196,18 +244,16 @@ class _Comparison:
     def _with_unused_adapters(self, deviation: Deviation, missing: str) -> Deviation:
         """Add the adapters that may be a missing adapter under a new name."""
         host, finding = self._host, deviation.finding
-        unused = []
-        for link in host.interfaces.values():
-            is_adapter = link.mac and not (link.kind or link.parent or is_for_guests(link.name))
-            if is_adapter and not (link.is_enabled or link.master or link.addresses or host.members(link)):
-                unused.append(link)
+        deviation = replace(deviation, adapter=missing)
+        unused = unused_adapters(host)
         if not unused:
             return deviation
         names = join_names(link.name for link in unused)
         state = f"{names} {'is' if len(unused) == 1 else 'are'} down and unused"
         remedy = (
-            f"replace {missing} with the name that the adapter has now ({names}) in the network "
-            f"configuration of {host.label}, and apply the configuration"
+            f"check whether {missing} is now {' or '.join(link.name for link in unused)}, by comparing the "
+            "MAC addresses in `ip -br link` with your records or with the switch port; then replace the "
+            f"name in the files of {host.label}, and apply them"
         )
         text = f"{finding.text}; {state}"
         finding = replace(finding, text=text, title=text, facts=(*finding.facts, *unused), remedy=remedy)
