@@ -356,3 +356,21 @@ def test_static_address_in_a_dhcp_profile_needs_a_lasting_change(method, cited):
     added = "ip address add 10.0.0.11/24 dev eno1"
     lasting = next(each.reset.lasting for each in host.suspects if added in commands(each.reset))
     assert (lasting.is_needed, lasting.cited) == (bool(cited), cited)
+
+
+def test_policy_does_not_belong_to_fail2ban_although_its_chain_calls_a_jail():
+    listing = chains("INPUT -p tcp -m tcp --dport 22 -j f2b-sshd", "f2b-sshd -j RETURN", policy="DROP")
+    (policy,) = compare({SAVE: listing, "/etc/iptables/rules.v4": listing})[0].suspects
+    assert repairs(policy)[0].lasting.owner is SettingOwner.RULE_FILE
+
+
+@pytest.mark.parametrize(
+    ("files", "expected"),
+    [({INTERFACES: STANZA.replace("eno1", "enp2s0")}, ["enp2s0"]), ({}, [])],
+    ids=["named in the files", "no evidence"],
+)
+def test_lost_address_returns_to_one_of_two_adapters_only_with_evidence(files, expected):
+    adapters = link("enp1s0") + link("enp2s0", mac="02:00:00:00:0N:02")
+    host = compare({"ip -d address": adapters, **files})[0]
+    added = [command.argv for suspect in host.suspects for command in suspect.reset.commands]
+    assert [argv[-1] for argv in added if argv[:3] == ("ip", "address", "add")] == expected

@@ -13,7 +13,7 @@ from multicast_harness._internal.site.ceph import CephConfig
 from multicast_harness._internal.site.changes import HostCommands
 from multicast_harness._internal.site.host_settings.interfaces import bond_options
 from multicast_harness._internal.workflows.case.attribution import SIZE_CAUSES, VLAN_CAUSES, Keys
-from multicast_harness._internal.workflows.needs.card_names import reference_to
+from multicast_harness._internal.workflows.needs.card_names import with_card_names
 from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses
 from multicast_harness._internal.workflows.planned.files import PlannedFiles, device_path
 from multicast_harness._internal.workflows.planned.firewalls import is_firewall_file
@@ -70,15 +70,11 @@ def rename_cards(files: PlannedFiles, host: str, names: Mapping[str, str]) -> No
         if (is_firewall_file(path) or path.endswith("/keepalived.conf")) and not is_shared:
             members.append(member)
     for member in members:
-        lines = []
-        for line in files.text(member).split("\n"):
-            renamed = line
-            for old, new in names.items():
-                renamed = reference_to(old).sub(new, renamed)
-            # A patch cannot contain a line of which the collector has hidden a part.
-            lines.append(line if HIDDEN in line else renamed)
-        if (text := "\n".join(lines)) != files.text(member):
-            files.update(member, text, host)
+        old_lines = files.text(member).split("\n")
+        # A patch cannot contain a line of which the collector has hidden a part.
+        lines = [line if HIDDEN in line else with_card_names(line, names) for line in old_lines]
+        if lines != old_lines:
+            files.update(member, "\n".join(lines), host)
 
 
 def _ceph_differences(hosts: Sequence[Host], ceph: CephConfig) -> Iterator[HostCorrection]:

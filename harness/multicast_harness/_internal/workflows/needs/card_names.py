@@ -48,7 +48,7 @@ def orphaned_cards(old: FrameTracer, new: FrameTracer) -> Iterator[str]:
 
 def lines_naming(configuration: Configuration, name: str) -> tuple[Line, ...]:
     """Return the lines that refer to an interface, or to a VLAN interface that is named after it."""
-    reference = reference_to(name)
+    reference = _reference_to(name)
     lines = []
     for line in configuration.ledger.lines:
         without_comment, _, _ = line.text.partition("#")
@@ -57,7 +57,14 @@ def lines_naming(configuration: Configuration, name: str) -> tuple[Line, ...]:
     return tuple(lines)
 
 
-def reference_to(name: str) -> re.Pattern[str]:
+def with_card_names(text: str, names: Mapping[str, str]) -> str:
+    """Replace the former names of some cards in a text. ``names`` maps them to the current names."""
+    for old, new in names.items():
+        text = _reference_to(old).sub(new, text)
+    return text
+
+
+def _reference_to(name: str) -> re.Pattern[str]:
     """Return a pattern for the name of an interface, alone or at the start of a VLAN interface's name."""
     return re.compile(rf"(?<![\w.-]){re.escape(name)}(?=(?:\.\d+)?(?![\w.-]))")
 

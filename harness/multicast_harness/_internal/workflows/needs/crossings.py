@@ -7,12 +7,14 @@ that crosses it today. It can decide the result of a change only where the traff
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Generic, NamedTuple, TypeVar
 
+from multicast_harness._internal.ingest.draft.site_network.wiring import Card
 from multicast_harness._internal.net.protocols.firewall.packet import UDP, Packet
 from multicast_harness._internal.workflows.needs.assessment import Assessment
+from multicast_harness._internal.workflows.needs.card_names import with_card_names
 from multicast_harness._internal.workflows.needs.catalogue import Need, list_needs
 from multicast_harness._internal.workflows.needs.delivery import Connection, TracedRoute
 from multicast_harness._internal.workflows.needs.hops import HostHop, PortHop
@@ -108,8 +110,9 @@ class ProvenPaths:
         self._available: dict[Hashable, _ProvenTraffic] = {}
         """Like ``_active``, but with the traffic that a standby link could take over."""
         self._vlans: set[tuple[str, int]] = set()
-        for _, connection, route in trace(running):
-            for hop in route.hops:
+        for _, connection, route in trace(_before_renaming(running)):
+            for traced_hop in route.hops:
+                hop = _with_current_names(traced_hop, running)
                 if isinstance(hop, PortHop):
                     self._vlans.update((switch, hop.vlan) for switch in hop.switches)
                 self._record(self._available, connection, route, hop)
@@ -169,6 +172,25 @@ class ProvenPaths:
             if route.size > traffic.largest_size:
                 aspects.add(TrafficAspect.SIZE)
         return frozenset(aspects)
+
+
+def _before_renaming(state: SiteState) -> SiteState:
+    """Return a state in which the renamed cards still work, because the site has tested their paths."""
+    if not any(host.card_names for host in state.hosts.values()):
+        return state
+    hosts = dict(state.hosts)
+    for name, host in state.hosts.items():
+        if host.card_names:
+            hosts[name] = replace(host, down=host.down.difference(host.card_names))
+    return replace(state, hosts=hosts)
+
+
+def _with_current_names(hop: HostHop | PortHop, state: SiteState) -> HostHop | PortHop:
+    """Return a hop with the names that its interfaces have since their card was renamed."""
+    if not isinstance(hop, HostHop) or not (names := state.hosts[hop.card.host].card_names):
+        return hop
+    card = Card(hop.card.host, with_card_names(hop.card.name, names))
+    return replace(hop, card=card, layers=tuple(with_card_names(layer, names) for layer in hop.layers))
 
 
 def _places(hop: HostHop | PortHop) -> tuple[Hashable, ...]:

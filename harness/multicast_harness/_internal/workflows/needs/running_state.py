@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import Interface
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import Interface, Neighbour
 from multicast_harness._internal.ingest.cluster_inputs import cluster_differences
 from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
 from multicast_harness._internal.ingest.draft.site_network.hosts import Host
@@ -15,9 +15,17 @@ from multicast_harness._internal.ingest.host_inputs import RunningState, network
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.names import match_device_name
+from multicast_harness._internal.workflows.needs.assessment import Assessment
+from multicast_harness._internal.workflows.needs.catalogue import corosync_needs
 from multicast_harness._internal.workflows.needs.cluster_versions import resolve_clusters
-from multicast_harness._internal.workflows.needs.evidence import listing_of, read_evidence
-from multicast_harness._internal.workflows.needs.state import SiteState, cluster_nodes
+from multicast_harness._internal.workflows.needs.delivery import Health
+from multicast_harness._internal.workflows.needs.evidence import (
+    SiteEvidence,
+    current_card_names,
+    listing_of,
+    read_evidence,
+)
+from multicast_harness._internal.workflows.needs.state import SiteState, cluster_nodes, link_addresses
 
 # --- interfaces ---------------------------------------------------------------------------------------------
 
@@ -38,13 +46,14 @@ def with_listed_interfaces(states: Sequence[SiteState], old: Site) -> tuple[Site
         if not listing:
             continue
         down_at_start = unusable_interfaces(old_host, listing, start)
+        card_names = current_card_names(name, old)
         for hosts in hosts_by_state:
             host = hosts.get(name)
             if host is None:
                 continue
             down = down_at_start & unusable_interfaces(host, listing, start)
-            if not down <= host.down:
-                hosts[name] = replace(host, down=host.down | down)
+            if card_names or not down <= host.down:
+                hosts[name] = replace(host, down=host.down | down, card_names=card_names)
     return tuple(replace(state, hosts=hosts) for state, hosts in zip(states, hosts_by_state, strict=True))
 
 
@@ -133,6 +142,53 @@ def with_daemons(state: SiteState, old: Site) -> SiteState:
         if is_listed_in_own_file and node not in stopped:
             running[node] = files[node]
     return replace(state, files=files, running=running)
+
+
+def with_absent_nodes(state: SiteState, old: Site) -> SiteState:
+    """Return the state of OLD, in which the nodes that have disappeared from the network have no power.
+
+    Such a node has no archive and is in no membership. It has either announced its shutdown or no longer
+    answers ARP requests, and no fault in the files accounts for its absence.
+    """
+    evidence = read_evidence(old) if old.inputs.snapshots else None
+    if evidence is None or evidence.symptom.is_past:
+        return state
+    memberships = [view.members for view in evidence.symptom.views.values()]
+    if not memberships or None in memberships:
+        return state
+    collected = {_node_of(snapshot.host, state, old) for snapshot in old.inputs.snapshots}
+    absent = set()
+    for name, node in evidence.names(state.running).items():
+        is_seen = node in collected or any(name in members for members in memberships if members)
+        if not is_seen and _has_disappeared(node, state, evidence) and _is_reachable(node, state):
+            absent.add(node)
+    if not absent:
+        return state
+    running = {node: config for node, config in state.running.items() if node not in absent}
+    return replace(state, running=running, off=state.off | absent)
+
+
+def _has_disappeared(node: str, state: SiteState, evidence: SiteEvidence) -> bool:
+    """Return whether a node has been shut down, or has failed to answer every request for its addresses."""
+    name = evidence.facts.traffic.name_of(node)
+    for incident in evidence.facts.timeline.incidents:
+        if incident.planned and incident.ongoing and name in incident.nodes[:1]:
+            return True
+    addresses = {str(address) for address in link_addresses(state.config, node).values()}
+    entries = [entry for entry in evidence.facts.all(Neighbour) if entry.address in addresses]
+    return bool(entries) and not any(entry.mac for entry in entries)
+
+
+def _is_reachable(node: str, state: SiteState) -> bool:
+    """Return whether the files let unicast from another node reach a node on any link."""
+    assessment = Assessment(state)
+    for need in corosync_needs(state):
+        for connection in need.connections:
+            if connection.receiver != node:
+                continue
+            if assessment.outcome(replace(connection, group=None)).health is not Health.BROKEN:
+                return True
+    return False
 
 
 def with_observed_quorum(state: SiteState, old: Site) -> SiteState:

@@ -25,7 +25,11 @@ from multicast_harness._internal.workflows.needs.predicted_health import (
     predict_pattern,
     tracked_properties,
 )
-from multicast_harness._internal.workflows.needs.running_state import with_daemons, with_listed_interfaces
+from multicast_harness._internal.workflows.needs.running_state import (
+    with_absent_nodes,
+    with_daemons,
+    with_listed_interfaces,
+)
 from multicast_harness._internal.workflows.needs.state import SiteState, link_addresses
 
 _MISSING_FAULT = (
@@ -47,7 +51,7 @@ def agrees_with_evidence(state: SiteState, site: Site) -> bool:
     if not observed_pattern(state, site).holds:
         return True
     (state,) = with_listed_interfaces([state], site)
-    start = Assessment(with_daemons(state, site))
+    start = Assessment(with_absent_nodes(with_daemons(state, site), site))
     return not start_mismatches(start, site, keeps_connections=True)
 
 
@@ -69,9 +73,8 @@ def start_mismatches(
     differences = [
         key for key in differences if key.aspect is not Aspect.MULTICAST or not observed.holds[key]
     ]
-    # A ring that loses only large packets works until it has a large message, so it may or may not stall.
-    if loses_large_packets(start):
-        differences = [key for key in differences if not _depends_on_load(key)]
+    if observed.holds.get(RING) is False and loses_large_packets(start):
+        differences = [key for key in differences if not _depends_on_load(key, observed)]
     # The model and a lab open new connections, whereas a running cluster may survive on its old ones.
     tracked = {key for key in tracked_properties(start) if observed.holds.get(key)} if differences else set()
     if keeps_connections:
@@ -124,8 +127,13 @@ def _lab_pattern(start: Assessment, measured: Symptom) -> HealthPattern:
     return replace(pattern, holds=holds)
 
 
-def _depends_on_load(key: Property) -> bool:
-    return key == RING or key.aspect is Aspect.RECEPTION
+def _depends_on_load(key: Property, observed: HealthPattern) -> bool:
+    """Return whether the traffic decides a property of a ring that loses only large packets.
+
+    Such a ring works until it has a large message, and may then stall without losing a member.
+    """
+    keeps_members = key.aspect is Aspect.PEERS and observed.holds[key]
+    return key == RING or key.aspect is Aspect.RECEPTION or keeps_members
 
 
 def _is_ignored(key: Property, state: SiteState) -> bool:

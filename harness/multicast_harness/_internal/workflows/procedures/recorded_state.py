@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.ingest.bundles.limits import InputFileError
 from multicast_harness._internal.ingest.draft.site_network.hosts import (
     WHOLE_HOST,
@@ -22,6 +23,7 @@ from multicast_harness._internal.site.linux_commands import LinuxCommand
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.workflows.needs.lost_multicast import with_lost_multicast
 from multicast_harness._internal.workflows.needs.running_state import (
+    with_absent_nodes,
     with_daemons,
     with_listed_interfaces,
     with_observed_quorum,
@@ -43,8 +45,12 @@ def with_recorded_state(versions: Versions, old: Site) -> Versions:
     recorded = _recorded_states(old, host_names)
     states = with_lost_multicast(with_listed_interfaces(versions.states, old), old)
     old_state, *later_states = [_with_recorded_hosts(state, recorded) for state in states]
-    start = with_observed_quorum(with_daemons(old_state, old), old)
-    return replace(versions, states=(start, *later_states))
+    start = with_observed_quorum(with_absent_nodes(with_daemons(old_state, old), old), old)
+    assumptions = list(versions.assumptions)
+    for node in sorted(start.off):
+        reason = f"{node} has no archive and is in no membership, so it is assumed to be off and to stay off"
+        assumptions.append(AssumptionCode.INPUT_CHOICE.assumption(file="cluster", reason=reason))
+    return replace(versions, states=(start, *later_states), assumptions=tuple(assumptions))
 
 
 def _recorded_states(site: Site, host_names: list[str]) -> dict[str, RecordedState]:

@@ -312,9 +312,9 @@ def _unknown_needs(trial: ProcedureTrial) -> Iterator[Unverified]:
 
 
 def _missing_steps(parser: StepParser, state: SiteState) -> list[str]:
-    """Return the steps that remain until a state equals NEW, with all devices on and fencing armed."""
+    """Return the steps that remain until a state equals NEW, with the power restored and fencing armed."""
     missing = OrderSearch(parser, Goal.of(parser.new)).pending(with_resolved_names(state, parser.new.config))
-    missing += [f"power on {name}" for name in sorted(state.off)]
+    missing += [f"power on {name}" for name in sorted(state.off - parser.old.off)]
     if not state.is_armed:
         missing.append("start ha")
     return missing

@@ -152,7 +152,12 @@ def _join_other_adapters(
             if is_node and name not in addressed:
                 # The adapter may be a member that has dropped out of the link's bond.
                 joined.union((host.name, name), link)
-        for name, missing_link in _guess_adapters(missing_links, free, addressed, link_by_adapter_name):
+        configured = {}
+        for missing_link in missing_links:
+            for name in host.configured_adapters.get(addresses[host.name][missing_link], ()):
+                configured[name] = missing_link
+        known = _known_links(link_by_adapter_name, configured)
+        for name, missing_link in _find_adapters(missing_links, free, addressed, known):
             assumed.append(((host.name, name), missing_link))
     return assumed
 
@@ -167,13 +172,19 @@ def _links_without_adapter(host: str, addresses: _Addresses, placed: Sequence[tu
     return [link for link in expected_links if link not in connected_links]
 
 
-def _guess_adapters(
+def _known_links(of_peers: Mapping[str, int], configured: Mapping[str, int]) -> dict[str, int]:
+    """Return the link of each adapter name. A host's own files take precedence over its peers' adapters."""
+    links = {name: link for name, link in of_peers.items() if link not in configured.values()}
+    return links | dict(configured)
+
+
+def _find_adapters(
     links: Sequence[int], free: Sequence[str], addressed: set[str], link_by_adapter_name: Mapping[str, int]
 ) -> list[tuple[str, int]]:
     """Assign ``free`` adapters to the links whose address or bridge port a host has lost.
 
-    A link gets the adapters that have the same name as a peer's adapter on that link. Otherwise it gets the
-    first unused adapter, preferably one without an address.
+    A link gets the adapters whose names are known to belong to it. Otherwise it gets the only unused adapter,
+    or the only one without an address. If there are several, the link stays without an adapter.
     """
     guesses = []
     unused = []
@@ -184,8 +195,9 @@ def _guess_adapters(
             guesses.append((name, link_by_adapter_name[name]))
     matched_links = {link for _, link in guesses}
     unmatched_links = [link for link in links if link not in matched_links]
-    unused.sort(key=lambda name: name in addressed)
-    guesses += zip(unused, unmatched_links, strict=False)
+    candidates = [name for name in unused if name not in addressed] or unused
+    if len(candidates) == len(unmatched_links) == 1:
+        guesses.append((candidates[0], unmatched_links[0]))
     return guesses
 
 

@@ -13,7 +13,7 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.hosts.path import HostPath
-from multicast_harness._internal.ingest.draft.hosts.uplinks import uplink_at
+from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink, uplink_at
 from multicast_harness._internal.ingest.draft.model import Draft, DraftNode
 from multicast_harness._internal.site.names import match_device_name
 
@@ -52,6 +52,10 @@ def _with_link_state(
         reason = f"{nic.name} lacks the address {nic.address}, which is modelled as a link that is down"
         assumptions.append(AssumptionCode.HOST_PATH.assumption(file=host.ledger.source, reason=reason))
         return replace(nic, is_down=True)
+    if _is_isolated(way):
+        reason = f"{way.interface} of {nic.name} has no uplink, which is modelled as a link that is down"
+        assumptions.append(AssumptionCode.HOST_PATH.assumption(file=host.ledger.source, reason=reason))
+        return replace(nic, is_down=True)
     path = HostPath(way)
     down = [name for name in path.interfaces if not path.network.interfaces[name].is_working]
     if nic.address in shut and all(path.network.interfaces[name].is_enabled for name in down):
@@ -62,6 +66,20 @@ def _with_link_state(
         reason = f"the bond member {name} is down, but the model assumes that it is up"
         assumptions.append(path.assume(AssumptionCode.HOST_SETTING, reason, name, "down|carrier"))
     return nic
+
+
+def _is_isolated(way: Uplink) -> bool:
+    """Return whether an address is on a bridge without an uplink, and no route leads around that bridge."""
+    device = way.host.device
+    if way.bridge is None or device.network.uplinks(device.network.interfaces[way.bridge.name]):
+        return False
+    if any(route.interface != way.interface and route.destination.prefixlen for route in device.routes):
+        return False
+    # A host that has no card to spare may run the other nodes as its guests.
+    for interface in device.network.interfaces.values():
+        if interface.kind in {"", "veth"} and not (interface.is_guest_port or interface.is_enabled):
+            return True
+    return False
 
 
 def _other_faults(

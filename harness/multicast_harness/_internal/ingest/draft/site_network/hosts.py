@@ -113,6 +113,8 @@ class Host:
     configuration: Configuration | None = None
     down: frozenset[str] = frozenset()
     named_address: Address | None = None
+    card_names: Mapping[str, str] = field(default_factory=dict)
+    """The current name of each card that has been renamed, by the name that it had when it last worked."""
     is_router: bool = False
     recorded: RecordedState = field(default_factory=RecordedState)
     files: tuple[HostFile, ...] = ()

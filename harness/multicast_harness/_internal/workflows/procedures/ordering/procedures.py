@@ -267,7 +267,7 @@ def _copy_to_all(verb: str, config: ClusterConfig) -> RolloutStep:
 def find_rollback(parser: StepParser, state: SiteState) -> RolloutProcedure:
     """Return the steps that lead from a state back to OLD, with a full stop if no order is safe."""
     rollback = _StepRecorder(parser, state)
-    for name in sorted(state.off):
+    for name in sorted(state.off - parser.old.off):
         rollback.add("power", "on", name)
     reversion = _revert_configuration(parser, rollback.state)
     rollback.transitions += reversion.transitions

@@ -33,6 +33,8 @@ class HostNetworkState:
     entries: Sequence[StateEntry]
     steps: Sequence[RestoreStep]
     expected: Sequence[IPv4Address | IPv6Address]
+    configured_adapters: Mapping[IPv4Address | IPv6Address, Sequence[str]] = field(default_factory=dict)
+    """The adapters that the host's network files put below each address."""
 
     @cached_property
     def commands(self) -> frozenset[tuple[str, ...]]:
@@ -97,11 +99,29 @@ class PeerHost:
         for name, link in own.links.items():
             if name in host.links and link.kind == host.links[name].kind:
                 self._pair(link, host.links[name])
-        # An interface that has lost its address or its master is now unused.
-        unpaired = [link for link in own.links.values() if link.name not in self.links]
-        free = [link for link in unpaired if own.is_free(link)]
-        free.sort(key=lambda link: not link.is_up)  # The interfaces that are up are paired first.
-        self._pair_all(free, host.cluster_links.values())
+        self._pair_by_files()
+        self._pair_remaining()
+
+    def _pair_by_files(self) -> None:
+        """Pair the adapters that the host's files put below an address with those of the peer's subnet."""
+        for peer_link, peer_address in self.host.cluster_addresses:
+            for address, names in self._own.configured_adapters.items():
+                if address in self._own.expected and address in peer_address.value.network:
+                    self._pair_all(
+                        [self._own.links[name] for name in names], stack(peer_link, self.host.links)
+                    )
+
+    def _pair_remaining(self) -> None:
+        """Pair an interface that has lost its address or its master, if there is only one possibility."""
+        unpaired = [link for link in self._own.links.values() if link.name not in self.links]
+        wanted = [link for link in self.host.cluster_links.values() if link.name not in self.own_names]
+        for peer_link in wanted:
+            free = [link for link in unpaired if link.kind == peer_link.kind and self._own.is_free(link)]
+            # A spare adapter is down, whereas one that was in use stays up.
+            candidates = [link for link in free if link.is_up] or free
+            rivals = [link for link in wanted if link.kind == peer_link.kind]
+            if len(candidates) == len(rivals) == 1:
+                self._pair(candidates[0], peer_link)
 
     def _pair_by_subnet(
         self,
@@ -127,7 +147,7 @@ class PeerHost:
             self._pair_all(lower_links(link, self._own.links), lower_links(peer_link, self.host.links))
 
     def _pair_all(self, links: Iterable[Link], peer_links: Iterable[Link]) -> None:
-        """Pair interfaces of the same kind, by name if possible and otherwise by position."""
+        """Pair interchangeable interfaces, such as the members of a bond, by name if that is possible."""
         candidates = []
         for link, peer_link in product(links, peer_links):
             if link.kind == peer_link.kind:

@@ -56,6 +56,7 @@ from multicast_harness._internal.workflows.replica.kernel_state.sysctls import (
     sysctl_steps,
 )
 from multicast_harness._internal.workflows.replica.lasting.completion import with_lasting_changes
+from multicast_harness._internal.workflows.replica.lasting.nodes import RecordedNode
 
 _Item = TypeVar("_Item")
 _Addresses = Mapping[str, Sequence[IPv4Address | IPv6Address]]
@@ -99,7 +100,10 @@ class Snapshots:
             documents = read_documents(name, files)
             if not has_device:
                 documents = without_device(documents)
-            states.append(_state(host, recording, documents, cables))
+            state = _state(host, recording, documents, cables)
+            states.append(
+                replace(state, configured_adapters=RecordedNode(host, state, files).configured_adapters)
+            )
         self.states = share_unknown_keys(states)
 
     @property
@@ -112,7 +116,10 @@ class Snapshots:
 
         If ``model`` names a host, it is the model of a stand-in for each node without a snapshot.
         """
-        hosts = [replace(host, expected=addresses.get(host.name, ())) for host in self._hosts]
+        hosts = []
+        for host, state in zip(self._hosts, self.states, strict=True):
+            expected = addresses.get(host.name, ())
+            hosts.append(replace(host, expected=expected, configured_adapters=state.configured_adapters))
         names = [host.name for host in hosts]
         stand_ins = {}
         for name in addresses:

@@ -169,6 +169,8 @@ class HostState:
     assumptions: tuple[Assumption, ...] = ()
     listings: Mapping[str, Sequence[RuleLine]] = field(default_factory=dict, repr=False)
     """The firewall rules of each input file, including the rules that are not restored."""
+    configured_adapters: Mapping[IPv4Address | IPv6Address, Sequence[str]] = field(default_factory=dict)
+    """The adapters that the host's network files put below each address."""
 
     @property
     def addresses(self) -> list[IPv4Interface | IPv6Interface]:

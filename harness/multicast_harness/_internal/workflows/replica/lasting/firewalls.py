@@ -109,7 +109,9 @@ def _identifying_names(rule: RuleLine, table: Sequence[RuleLine]) -> list[str]:
         # A policy belongs to the program whose chains the base chain calls.
         precedes_policy = is_policy and line.chain == rule.chain
         if line is rule or precedes_policy:
-            names += [chain for _family, _table, chain in line.targets]
+            targets = [chain for _family, _table, chain in line.targets]
+            # fail2ban only adds its jails to the rules of others, and never sets a policy.
+            names += [chain for chain in targets if line is rule or not Manager.FAIL2BAN.owns_any([chain])]
         # The chains of security groups are only recognisable by their callers.
         is_caller = rule.place in line.targets
         if is_caller and Manager.PROXMOX.owns_any([line.chain]):

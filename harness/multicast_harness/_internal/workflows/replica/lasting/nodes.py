@@ -13,8 +13,10 @@ from multicast_harness._internal.engine.netns.workloads.paths import Path
 from multicast_harness._internal.ingest.bundles import InputFileError, Member
 from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles, join_network_files
 from multicast_harness._internal.ingest.configs.read import Configuration, read
+from multicast_harness._internal.ingest.draft.site_network.hosts import Host
 from multicast_harness._internal.ingest.host_inputs import network_files
 from multicast_harness._internal.ingest.outputs.read import read as read_output
+from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.workflows.replica.kernel_state.comparison import HostNetworkState
 from multicast_harness._internal.workflows.replica.kernel_state.model import HostState
 
@@ -79,3 +81,16 @@ class RecordedNode:
         if not configuration or not configuration.device.network:
             return None
         return BootNetwork(files, configuration)
+
+    @property
+    def configured_adapters(self) -> dict[Address, list[str]]:
+        """The existing adapters that the network files put below each address."""
+        if self.network is None:
+            return {}
+        host = Host(name=self.host.name, device=self.network.configuration.device)
+        adapters = {}
+        for address in host.addresses:
+            layers = host.device.network.stack(host.device.network.interfaces[address.interface])
+            names = [layer.name for layer in layers if layer.name in self.host.links]
+            adapters[address.value.ip] = [name for name in names if not self.host.links[name].kind]
+        return adapters
