@@ -284,6 +284,8 @@ class LineKind(StrEnum):
     """The path of a file, which its changed lines follow."""
     CHANGE = "change"
     WAIT = "wait"
+    CHECK = "check"
+    """A command that shows whether the fix has worked, with the expected result as a comment."""
     SAVE = "persist"
     """A command that saves the configuration of a switch, for use when the fix has worked."""
     NOTE = "note"
@@ -317,6 +319,7 @@ class FixAction:
             LineKind.EDIT: "# edit ",
             LineKind.CHANGE: "#   ",
             LineKind.WAIT: "# wait ",
+            LineKind.CHECK: "",
             LineKind.SAVE: "# when the fix has worked: ",
         }
         return [f"{prefixes[line.kind]}{line.text}" for line in self.lines if line.kind in prefixes]
@@ -328,7 +331,7 @@ class CaseFix:
 
     ``is_verified`` is True only if the model or the replica, as ``tested_in`` specifies, reproduces the
     symptom without the fix and passes with it. ``remaining`` names the diagnosed faults that the fix does
-    not cover. If the ``steps`` are those of a runbook, ``outline`` has them without guards and checks.
+    not cover. If the ``steps`` are those of a runbook, ``outline`` has them without guards and waits.
     """
 
     text: str

@@ -73,6 +73,10 @@ class FrameTracer:
         """Return the MTU of an interface. If the possible network tools disagree, return the largest."""
         return max(resolver.mtu(name) for resolver in self._mtu_resolvers)
 
+    def smallest_mtu(self, name: str) -> int:
+        """Like ``mtu``, but return the smallest MTU if the possible network tools disagree."""
+        return min(resolver.mtu(name) for resolver in self._mtu_resolvers)
+
     def vlan_bounds(self) -> set[int]:
         """Return the VLAN IDs that the host may treat differently from the preceding ID."""
         ports = (*self.device.ports.values(), *self.device.lags.values())

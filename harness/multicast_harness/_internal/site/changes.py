@@ -89,7 +89,7 @@ class HostCommands:
     """Commands that change a running host until its next reboot.
 
     If a firewall front end owns the setting, ``lasting`` holds the front end's commands, or the rules for its
-    file ``lasting_path``.
+    file ``lasting_path``. ``summary`` describes the resulting patch of the network files, if it is known.
     """
 
     device: str
@@ -97,6 +97,7 @@ class HostCommands:
     undo: tuple[str, ...] = ()
     lasting: tuple[str, ...] = ()
     lasting_path: str = ""
+    summary: str = ""
 
     def as_data(self) -> dict[str, Any]:
         """Return the edit as JSON-compatible data."""

@@ -33,6 +33,7 @@ from multicast_harness._internal.workflows.trial import Edit, duration
 
 _HOSTS = frozenset({FailureKind.NODE, FailureKind.QUORUM_DEVICE})
 _SILENT = frozenset({FailureKind.LINK_SILENT, FailureKind.MEMBER_SILENT})
+_LINK_STEPS = frozenset({"link_down", "silence"})
 _MAX_QUERIERS = 3
 _Loc = tuple[str | int, ...]
 
@@ -93,17 +94,22 @@ class Adviser:
         entries = {
             name: entry for entry, own in self._network.switches.items() for name in _names(entry, own.count)
         }
+        # A switch at the end of a failed link keeps running, so it can take over from a querier beyond it.
+        has_failed_link = any(step.keys() & _LINK_STEPS for step in trial.failure.steps)
+        failed = () if has_failed_link else trial.failure.devices
         idle = (
             switch
             for switch in self._site.network.switches
             if switch.chassis in entries
-            and switch.chassis not in trial.failure.devices
+            and switch.chassis not in failed
             and all(config.querier is None for _, config in switch.behaviour.items())
         )
         for switch in islice(idle, _MAX_QUERIERS):
             entry = entries[switch.chassis]
             vlan = () if switch.vlan is None or switch.querier_group else ("vlans", str(switch.vlan))
-            where = switch.name if entry == switch.chassis else f"all of the switches {entry}"
+            where = entry if entry == switch.chassis else f"all of the switches {entry}"
+            if vlan:
+                where += f" in VLAN {switch.vlan}"
             yield Candidate(
                 kind=RemedyKind.QUERIER,
                 text=f"Enable a second querier on {where}.",

@@ -17,7 +17,12 @@ from multicast_harness._internal.site.changes import START_COROSYNC, FilePatch, 
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.case import configured_faults, multicast_fixes, peer_fix
 from multicast_harness._internal.workflows.case.change import with_tested_steps
-from multicast_harness._internal.workflows.case.proposals import Proposal, describe_nodes, group_by_nodes
+from multicast_harness._internal.workflows.case.proposals import (
+    ChosenFix,
+    Proposal,
+    describe_nodes,
+    group_by_nodes,
+)
 from multicast_harness._internal.workflows.case.ranking import Ranking, Selection
 from multicast_harness._internal.workflows.case.reading import Reading
 from multicast_harness._internal.workflows.case.recommendation import causes_to_fix
@@ -28,6 +33,7 @@ from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.needs.running_state import with_daemons
 
 _FIRST_LINK = "link0"
+_IMPAIRS_NEED = "according to the files, this fix impairs other traffic; rehearse it to see which"
 
 
 def create_ranking(site: Site, reading: Reading, *, may_search: bool) -> Ranking:
@@ -47,7 +53,7 @@ def choose_fix(
     reading: Reading,
     simulation: Simulation,
     others: Sequence[Proposal] = (),
-) -> tuple[CaseFix | None, list[ModelFinding]]:
+) -> tuple[ChosenFix | None, list[ModelFinding]]:
     """Return the fix, and the faults that the files have according to the parts of the fix.
 
     ``diagnosed`` holds the proposals for the diagnosed causes, starting with those that were tested.
@@ -67,8 +73,10 @@ def choose_fix(
     fix = _describe(selection, causes, ranking)
     findings = list(_implied_faults(selection, fix, ranking))
     if ranking.needs is None or fix.change.is_manual:
-        return _with_start_advice(fix, reading, causes), findings
-    return _with_starts(fix, ranking.needs, ranking.site), findings
+        fix = _with_start_advice(fix, reading, causes)
+    else:
+        fix = _with_starts(fix, ranking.needs, ranking.site)
+    return ChosenFix(report=fix, parts=selection.parts), findings
 
 
 def _search(
@@ -94,7 +102,7 @@ def _search(
         selection = ranking.extend(selection, [proposal])
 
     open_causes = [cause for cause in causes_to_fix(reading) if not _covers(selection, cause, ranking)]
-    for workaround in multicast_fixes.workarounds(needs, open_causes):
+    for workaround in multicast_fixes.workarounds(needs, open_causes, diagnosed):
         extended = ranking.evaluate(
             (*selection.parts, multicast_fixes.with_preferred_fix(workaround, diagnosed))
         )
@@ -159,7 +167,10 @@ def _with_all_commands(
 
 
 def _describe(selection: Selection, causes: Sequence[Cause], ranking: Ranking) -> CaseFix:
-    """Return a selection as one fix. It is verified only if a simulation has run all of it."""
+    """Return a selection as one fix.
+
+    It is verified only if a simulation has run all of it, and it leaves no need broken or impaired.
+    """
     fixes = [part.fix for part in selection.parts]
     steps: list[FixStep] = []
     notes: list[str] = []
@@ -176,21 +187,34 @@ def _describe(selection: Selection, causes: Sequence[Cause], ranking: Ranking) -
         notes += (
             f"the {fix.tested_in} has verified only this part: {fix.text}" for fix in fixes if fix.is_verified
         )
+    broken = [need for need in selection.effect.unmet if need.health is Health.BROKEN]
     if ranking.needs is not None and selection.effect.diagnosed:
         if not all(part.causes for part in selection.parts):
             notes.append(_describe_restored(selection, ranking.needs))
-        broken = [need for need in selection.effect.unmet if need.health is Health.BROKEN]
         remaining += (describe_needs([need]) for need in broken)
+    if selection.effect.impairs_need:
+        notes.append(_IMPAIRS_NEED)
+    meets_needs = not selection.effect.impairs_need and all(need.is_guess for need in broken)
     nodes = list(ranking.needs.state.files) if ranking.needs else []
+    clauses = [_clause(part, ranking) for part in selection.parts]
     combined = CaseFix(
-        text="; also ".join(group_by_nodes((fix.text for fix in fixes), nodes)),
-        is_verified=len(fixes) == 1 and fixes[0].is_verified,
+        text="; also ".join(group_by_nodes(clauses, nodes)),
+        is_verified=len(fixes) == 1 and fixes[0].is_verified and meets_needs,
         tested_in=fixes[0].tested_in,
         steps=tuple(steps),
         notes=tuple(dict.fromkeys(notes)),
         remaining=tuple(dict.fromkeys(remaining)),
     )
     return with_tested_steps(combined, selection.change)
+
+
+def _clause(part: Proposal, ranking: Ranking) -> str:
+    """Describe a part of a fix. If its commands have become a patch, describe the settings of that patch."""
+    if not all(isinstance(edit, HostCommands) for edit in part.fix.change.edits):
+        return part.fix.text
+    applied = ranking.evaluate([part]).change
+    summaries = [edit.summary for edit in applied.edits if isinstance(edit, HostCommands)]
+    return ", and ".join(summaries) if summaries and all(summaries) else part.fix.text
 
 
 def _describe_restored(selection: Selection, needs: SiteNeeds) -> str:

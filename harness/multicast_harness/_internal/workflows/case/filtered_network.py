@@ -10,21 +10,21 @@ from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.source import Data
 from multicast_harness._internal.workflows.case.forecast import SHORT_S, Forecast, cluster_of, forecast, until
 from multicast_harness._internal.workflows.case.loss_trace import trace_losses
-from multicast_harness._internal.workflows.fix.search import is_healthy
+from multicast_harness._internal.workflows.fix.model import CandidateChange, Risk
+from multicast_harness._internal.workflows.fix.search import apply_changes, is_healthy
 from multicast_harness._internal.workflows.health.symptom import Symptom
 from multicast_harness._internal.workflows.trial import Edit, TimedBatch, edited
 
 FILTERED_KEY = "all-multicast-filtered"
 FILTERED_TEXT = "the network drops all multicast between the nodes, and delivers unicast"
-UNICAST_TEXT = "switch the cluster to unicast (transport udpu)"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class FilteredNetwork:
-    """A prediction in which the nodes' links drop multicast, and a variant that works with unicast."""
+    """A prediction in which the nodes' links drop multicast, and a transport that works despite it."""
 
     failing: Forecast
-    fixed: LoadedVariant
+    unicast: CandidateChange
 
 
 def try_filtered_network(
@@ -47,7 +47,9 @@ def try_filtered_network(
     if trace is None or not trace.explains(observed):
         return None
     failing = forecast(until(filtered, plan, SHORT_S), batch, traffic, trace.losses)
-    fixed = edited(failing.variant, [(("traffic", cluster.name, "transport"), "udpu")])
+    change = ("traffic", cluster.name, "transport"), "udpu"
+    unicast = CandidateChange(text="use the transport udpu", risk=Risk.MUCH, changes=(change,))
+    fixed = apply_changes(failing.variant, [unicast])
     if failing.failure is None or failing.differences(observed) or not is_healthy(build(fixed), batch):
         return None
-    return FilteredNetwork(failing=failing, fixed=fixed)
+    return FilteredNetwork(failing=failing, unicast=unicast)

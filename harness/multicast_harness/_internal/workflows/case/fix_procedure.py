@@ -40,9 +40,18 @@ def with_procedure(fix: CaseFix, site: Site, on_progress: OnProgress) -> CaseFix
     for instructions in procedure.steps:
         steps += _steps(instructions, fix.text)
     outline = list(_outline(blocks))
+    if any(block.notes for block in procedure.save):  # The note of a confirmation refers to the checks.
+        outline += _check_actions(procedure.steps[-1].checks)
     for block in procedure.save:
         _add_save(block, steps, outline)
     return replace(fix, steps=tuple(steps), outline=tuple(outline))
+
+
+def _check_actions(checks: Sequence[CommandBlock]) -> Iterator[FixAction]:
+    for block in checks:
+        if block.requirements:
+            lines = (FixLine(LineKind.CHECK, requirement.summary) for requirement in block.requirements)
+            yield FixAction(devices=block.devices, lines=tuple(lines))
 
 
 def _add_save(block: CommandBlock, steps: list[FixStep], outline: list[FixAction]) -> None:

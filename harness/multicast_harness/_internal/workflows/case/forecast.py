@@ -14,6 +14,7 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.diagnostics.diagnosis.traffic import Traffic
 from multicast_harness._internal.ingest.draft.model import DraftNode
 from multicast_harness._internal.ingest.draft.text import scenario_text
+from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
@@ -30,7 +31,12 @@ from multicast_harness._internal.workflows.health.measurement import (
 )
 from multicast_harness._internal.workflows.health.symptom import Symptom, View
 from multicast_harness._internal.workflows.trial import Edit, TimedBatch, duration, edited
-from multicast_harness._internal.workflows.valid_draft import ValidDraft
+from multicast_harness._internal.workflows.valid_draft import (
+    ValidDraft,
+    draft_site,
+    valid_draft,
+    with_profiles,
+)
 
 SETTLED_S = 45.0
 """The time by which a healthy cluster has formed."""
@@ -95,6 +101,12 @@ class Forecast:
                 if not has_arrived and pair not in self.symptom.probes:
                     differences.append(Property(Aspect.MULTICAST, pair))
         return differences
+
+
+def import_site(site: Site) -> ValidDraft:
+    """Import a site without its observed faults, which the diagnosis reports itself. Raises HarnessError."""
+    drafted = draft_site(site, site.options.vlan, site.input_assumptions)
+    return with_profiles(valid_draft(drafted, site.devices), site.measured)
 
 
 def load_draft(valid: ValidDraft, *, replays: bool = False) -> LoadedVariant:

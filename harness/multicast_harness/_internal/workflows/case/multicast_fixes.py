@@ -27,8 +27,14 @@ _QUERIER_OPTIONS = (("mcast_router", 2, 1), ("mcast_query_use_ifaddr", 1, 0), ("
 _RESTART = "nodes with different transports cannot communicate until corosync has restarted on all of them"
 
 
-def workarounds(needs: SiteNeeds, causes: Sequence[Cause]) -> Iterator[Proposal]:
-    """Yield the workarounds for those of some causes that stop multicast in the network, best first."""
+def workarounds(
+    needs: SiteNeeds, causes: Sequence[Cause], diagnosed: Sequence[Proposal] = ()
+) -> Iterator[Proposal]:
+    """Yield the workarounds for those of some causes that stop multicast in the network, best first.
+
+    Another transport stops the whole cluster. It is therefore not offered if the model has shown that one of
+    the ``diagnosed`` proposals repairs a switch, even if the user has to make that change manually.
+    """
     state = needs.state
     # A symptom or a hypothesis counts only if the archives show that nothing but multicast is lost.
     is_observed = shows_lost_multicast(state, needs.site)
@@ -42,7 +48,9 @@ def workarounds(needs: SiteNeeds, causes: Sequence[Cause]) -> Iterator[Proposal]
     proposals: list[Proposal] = []
     if needs.unmet:  # Otherwise, the needs cannot show whether a querier helps.
         proposals += _bridge_queriers(state)
-    if needs.unmet or is_observed or avoided[0].key == _FILTERED:
+    on_switches = [cause for cause in avoided if cause.key in _ON_SWITCHES]
+    has_repair = any(each.moves and cause in each.causes for each in diagnosed for cause in on_switches)
+    if not has_repair and (needs.unmet or is_observed or avoided[0].key == _FILTERED):
         proposals += _transports(needs)
     for proposal in proposals:
         yield replace(proposal, causes=tuple(avoided))

@@ -1,4 +1,4 @@
-"""The form in which the model, the rules, the needs, the peers and a replica propose a fix."""
+"""The form in which each source proposes a fix, and the one fix that a case chooses from the proposals."""
 
 from __future__ import annotations
 
@@ -8,7 +8,9 @@ from dataclasses import dataclass
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause, FaultSite
 from multicast_harness._internal.diagnostics.diagnosis.topics.simulation import ModelFinding
 from multicast_harness._internal.reporting.case import CaseFix
+from multicast_harness._internal.site.changes import SiteChange
 from multicast_harness._internal.text import all_nodes, join_names
+from multicast_harness._internal.workflows.fix.model import CandidateChange
 
 
 @dataclass(frozen=True, slots=True, kw_only=True, eq=False)
@@ -17,13 +19,40 @@ class Proposal:
 
     ``causes`` holds the diagnosed causes that the change is meant to remove. ``origin`` is set if the change
     corrects the file in which a fault originates. It names the node or port, and is empty for a shared file.
-    ``findings`` holds the faults that the files have if the change restores a need.
+    ``findings`` holds the faults that the files have if the change restores a need. ``moves`` holds the
+    same change as edits of the imported scenario, if the model has run it.
     """
 
     fix: CaseFix
     causes: tuple[Cause, ...] = ()
     origin: FaultSite | None = None
     findings: tuple[ModelFinding, ...] = ()
+    moves: tuple[CandidateChange, ...] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ChosenFix:
+    """The only fix of a case. The action, the patch, the scenario and the runbook are derived from it.
+
+    ``report`` describes the ``parts`` together, and its change is the result of applying them to the files.
+    """
+
+    report: CaseFix
+    parts: tuple[Proposal, ...]
+
+    @classmethod
+    def of(cls, fix: CaseFix) -> ChosenFix:
+        """Return a fix that has a single part, whose change has already been applied."""
+        return cls(report=fix, parts=(Proposal(fix=fix),))
+
+    @property
+    def change(self) -> SiteChange:
+        """The edits of the site's files."""
+        return self.report.change
+
+    def includes(self, proposed: CaseFix | None) -> bool:
+        """Return whether the change of a proposed fix is one of the parts."""
+        return proposed is not None and any(part.fix.change == proposed.change for part in self.parts)
 
 
 def describe_nodes(names: Collection[str], cluster: Collection[str]) -> str:

@@ -37,6 +37,11 @@ class Selection:
         return self.effect.detaches_access_list
 
     @property
+    def devices(self) -> set[str]:
+        """The names of the devices that the change edits."""
+        return {edit.device for edit in self.change.edits}
+
+    @property
     def size(self) -> int:
         """The number of switch commands and changed lines."""
         size = 0
@@ -103,7 +108,8 @@ class Ranking:
 def _rank(option: Selection, options: Sequence[Selection]) -> tuple[bool, bool, int, bool, int]:
     """Return the sort key of a single proposal. The best proposal has the highest key."""
     fix = option.parts[0].fix
-    is_direct = bool(option.effect.diagnosed) and not any(_works_around(option, other) for other in options)
+    has_better = any(_works_around(option, other) or _is_needlessly_wide(option, other) for other in options)
+    is_direct = bool(option.effect.diagnosed) and not has_better
     is_verified = fix.is_verified and not fix.remaining
     return is_direct, is_verified, len(option.effect.restored), not option.removes_filter, -option.size
 
@@ -114,6 +120,15 @@ def _works_around(option: Selection, other: Selection) -> bool:
     if origin is None or other.removes_filter or not own <= other.effect.restored:
         return False
     return own != other.effect.restored or not _changes_origin(option.change, origin, other.change)
+
+
+def _is_needlessly_wide(option: Selection, other: Selection) -> bool:
+    """Return whether ``other`` achieves as much as an option, and changes only devices that are at fault."""
+    at_fault: set[str] = set()
+    for cause in other.parts[0].causes:
+        at_fault.update(cause.devices)
+    is_narrower = other.devices <= at_fault and other.devices < option.devices
+    return is_narrower and not other.removes_filter and option.effect.restored <= other.effect.restored
 
 
 def _changes_origin(change: SiteChange, origin: FaultSite, correction: SiteChange) -> bool:

@@ -25,11 +25,13 @@ from multicast_harness._internal.site.changes import (
 )
 from multicast_harness._internal.site.openings import FRONT_END_PROGRAMS
 from multicast_harness._internal.verdict import Claim, Context, decide
+from multicast_harness._internal.workflows.case.filtered_network import FILTERED_KEY
 from multicast_harness._internal.workflows.case.proposals import Proposal, group_by_nodes
 from multicast_harness._internal.workflows.case.reading import Reading
 from multicast_harness._internal.workflows.case.repair import Repair
 from multicast_harness._internal.workflows.case.simulation import Simulation
 from multicast_harness._internal.workflows.emit.port_recovery import enable_commands, recovery_commands
+from multicast_harness._internal.workflows.fix.model import CandidateChange
 
 _NOT_REPRODUCED = (
     "this fix removes a failure that the model predicts, but was not tested on an observed symptom"
@@ -53,25 +55,33 @@ def causes_to_fix(reading: Reading) -> list[Cause]:
 
 
 def diagnosed_proposals(reading: Reading, simulation: Simulation) -> list[Proposal]:
-    """Return the model's fix if it removes a diagnosed cause, followed by the remedy of each cause."""
+    """Return the model's fix if it removes a diagnosed cause, and the remedy of each cause, best first."""
     causes, repair = causes_to_fix(reading), simulation.repair
     nodes = [node.name for node in reading.assessment.traffic.nodes]
     repaired = [cause for cause in causes if repair is not None and repair.removes(cause.key)]
     commands = [_host_commands(cause, reading) for cause in causes]
     is_managed = bool(repaired) and repaired == causes[:1] and _uses_front_end(commands[0])
     proposals = []
-    if repair is not None and repaired and not is_managed:
-        fix = _modelled_fix(repair, repaired, simulation)
-        clauses = group_by_nodes((change.text for change in repair.changes), nodes)
-        is_verified = fix.is_verified and causes[0] in repaired
-        fix = replace(fix, text=", and ".join(clauses) or fix.text, is_verified=is_verified)
-        proposals.append(Proposal(fix=fix, causes=tuple(repaired)))
     for cause, edits in zip(causes, commands, strict=True):
-        notes = (_DIRECT_RULE,) if is_managed and cause in repaired else ()
         remedy = _remedy(cause, edits)
-        remedy = replace(remedy, notes=notes, steps=remedy.steps or tuple(port_steps(cause, reading.facts)))
-        proposals.append(Proposal(fix=remedy, causes=(cause,)))
-    return proposals
+        remedy = replace(remedy, steps=remedy.steps or tuple(port_steps(cause, reading.facts)))
+        moves: tuple[CandidateChange, ...] = ()
+        if repair is not None and is_managed and cause in repaired:
+            remedy, moves = replace(remedy, notes=(_DIRECT_RULE,)), repair.changes
+        elif simulation.filtered is not None and cause.key == FILTERED_KEY:
+            moves = (simulation.filtered.unicast,)
+        proposals.append(Proposal(fix=remedy, causes=(cause,), moves=moves))
+    if repair is None or not repaired or is_managed:
+        return proposals
+
+    fix = _modelled_fix(repair, repaired, simulation)
+    clauses = group_by_nodes((change.text for change in repair.changes), nodes)
+    is_verified = fix.is_verified and causes[0] in repaired
+    fix = replace(fix, text=", and ".join(clauses) or fix.text, is_verified=is_verified)
+    modelled = Proposal(fix=fix, causes=tuple(repaired), moves=repair.changes)
+    # A setting of corosync changes every node, whereas the remedy corrects the host that is at fault.
+    has_remedy = all(commands[causes.index(cause)] for cause in repaired)
+    return [*proposals, modelled] if repair.only_adapts_cluster and has_remedy else [modelled, *proposals]
 
 
 def port_steps(cause: Cause, facts: FactIndex) -> Iterator[FixStep]:

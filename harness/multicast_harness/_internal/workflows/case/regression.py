@@ -7,19 +7,26 @@ from collections.abc import Iterator
 
 from multicast_harness._internal.diagnostics.diagnosis.ranking import DAEMON_EXITS
 from multicast_harness._internal.errors import ExitCode, HarnessError
+from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.output import Kind
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.reporting.case import CaseReport
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.source import Data
-from multicast_harness._internal.workflows.case.filtered_network import FILTERED_TEXT, UNICAST_TEXT
+from multicast_harness._internal.workflows.case.filtered_network import FILTERED_TEXT
 from multicast_harness._internal.workflows.case.forecast import (
+    LONG_S,
     PROBE,
     SETTLED_S,
+    SHORT_S,
     Forecast,
     cluster_of,
+    depends_on_snooping,
     healthy_expectations,
+    until,
 )
+from multicast_harness._internal.workflows.case.lab_errors import describe_error
+from multicast_harness._internal.workflows.case.proposals import ChosenFix
 from multicast_harness._internal.workflows.case.simulation import Simulation
 from multicast_harness._internal.workflows.fix.search import is_healthy
 from multicast_harness._internal.workflows.scenario_data import (
@@ -46,32 +53,48 @@ class NoScenarioError(HarnessError):
     exit_code = ExitCode.NOTHING
 
 
-def regression_text(simulation: Simulation, report: CaseReport) -> str:
+def regression_text(simulation: Simulation, report: CaseReport, fix: ChosenFix | None, site: Site) -> str:
     """Return a scenario that passes only if the fault produces its symptom and the fix removes the symptom.
 
-    Raises NoScenarioError unless the model has shown the symptom and verified the fix.
+    Raises NoScenarioError unless the model shows the symptom, and is healthy with the fix.
     """
-    if (filtered := simulation.filtered) is not None:
-        title = f"{FILTERED_TEXT} (a hypothesis that matches the evidence)"
-        return _scenario_text(title, filtered.failing, filtered.fixed, f"{UNICAST_TEXT}.", is_stall=False)
-    failing, repair = simulation.forecast, simulation.repair
-    if failing is None or not simulation.shows_symptom:
+    failing = simulation.forecast if simulation.shows_symptom else None
+    if simulation.filtered is not None:
+        failing = simulation.filtered.failing
+    # Only an edit of the files can repair an interface that was observed to be down.
+    replays = failing is None and fix is not None and not fix.change.obstacles
+    if replays:
+        failing = simulation.replayed
+    if failing is None:
         raise NoScenarioError(f"the model does not reproduce the symptom. {simulation.reproduction.text}")
-    # A daemon may have exited while its ring broke up.
-    causes = [cause for cause in report.causes if cause.key not in DAEMON_EXITS] or list(report.causes)
-    is_repaired = (
-        repair is not None
-        and repair.fix.is_verified
-        and any(repair.removes(cause.key) for cause in causes[:1])
-    )
-    is_verified = report.fix is not None and (report.fix.is_verified or is_repaired)
-    if repair is None or repair.variant is None or report.fix is None or not is_verified:
+    fixed = None if fix is None else _healthy_variant(failing, fix, site, replays=replays)
+    if fix is None or fixed is None:
         raise NoScenarioError(
             "no fix for the diagnosed cause was verified in the model; use mcast import to write the faulty "
             "network alone"
         )
-    about = " ".join((f"{repair.fix.text}.", *(f"Not covered: {other}." for other in report.fix.remaining)))
-    return _scenario_text(causes[0].title, failing, repair.variant, about, is_stall=simulation.is_stall)
+    about = " ".join((f"{fix.report.text}.", *(f"Not covered: {other}." for other in fix.report.remaining)))
+    if simulation.filtered is not None:
+        title = f"{FILTERED_TEXT} (a hypothesis that matches the evidence)"
+        return _scenario_text(title, failing, fixed, about, is_stall=False)
+    # A daemon may have exited while its ring broke up.
+    causes = [cause for cause in report.causes if cause.key not in DAEMON_EXITS] or list(report.causes)
+    return _scenario_text(causes[0].title, failing, fixed, about, is_stall=simulation.is_stall)
+
+
+def _healthy_variant(failing: Forecast, fix: ChosenFix, site: Site, *, replays: bool) -> LoadedVariant | None:
+    """Return the network with a fix, or None unless it outlasts all snooping timers in the model."""
+    from multicast_harness._internal.workflows.case.fix_variant import fixed_variant  # noqa: PLC0415  loads the change check
+
+    try:
+        fixed = fixed_variant(failing.variant, fix, site, replays=replays)
+    except HarnessError as error:
+        raise NoScenarioError(f"the model cannot use the fixed network: {describe_error(error)}") from error
+    if fixed is None:
+        return None
+    plan = build(fixed)
+    fixed = until(fixed, plan, LONG_S if depends_on_snooping(plan) else SHORT_S)
+    return fixed if is_healthy(build(fixed), TimedBatch(math.inf, lambda _: None)) else None
 
 
 def _scenario_text(title: str, failing: Forecast, fixed: LoadedVariant, about: str, *, is_stall: bool) -> str:

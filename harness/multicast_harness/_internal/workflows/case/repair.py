@@ -19,7 +19,12 @@ from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.reporting.case import CaseFix, FixStep
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.verdict import decide
-from multicast_harness._internal.workflows.case.attribution import Keys, changed_sites, removed_causes
+from multicast_harness._internal.workflows.case.attribution import (
+    Keys,
+    changed_sites,
+    is_host_bridge,
+    removed_causes,
+)
 from multicast_harness._internal.workflows.case.forecast import (
     LONG_S,
     Forecast,
@@ -50,6 +55,11 @@ class Repair:
     variant: LoadedVariant | None
     causes: tuple[tuple[Keys, tuple[FaultSite, ...]], ...]
     changes: tuple[CandidateChange, ...] = ()
+
+    @property
+    def only_adapts_cluster(self) -> bool:
+        """Whether the fix changes the settings of corosync, and leaves the network as it is."""
+        return bool(self.changes) and not any(any(changed_sites(change)) for change in self.changes)
 
     def removes(self, key: str) -> bool:
         """Return whether one of the changes removes the cause with the given key."""
@@ -138,7 +148,20 @@ def _candidates(failing: Forecast, suspects: Sequence[str]) -> list[CandidateCha
         keys = removed_causes(change, failing.plan)
         return bool(keys) and (depends_on_snooping(failing.plan) or not CAUSES_BY_KEY[keys[0]].multicast_only)
 
-    return sorted(filter(may_help, candidate_changes(failing.variant, failing.plan)), key=relevance)
+    resets, others = [], []
+    for change in filter(may_help, candidate_changes(failing.variant, failing.plan)):
+        if _restores_expiry_timer(change, failing.plan):
+            text = change.text.replace("membership_interval", "the membership interval")
+            resets.append(replace(change, text=text, risk=Risk.NONE))
+        else:
+            others.append(change)
+    return sorted((*resets, *others), key=relevance)
+
+
+def _restores_expiry_timer(change: CandidateChange, plan: Plan) -> bool:
+    """Return whether a change resets a switch's timeout, which is better than adapting the querier."""
+    (place, _), *_ = change.changes
+    return place[-1] == "membership_interval" and not is_host_bridge(str(place[2]), plan)
 
 
 def _first_fix(

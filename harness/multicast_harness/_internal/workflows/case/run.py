@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from dataclasses import asdict, dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -26,13 +26,12 @@ from multicast_harness._internal.reporting.case import (
 )
 from multicast_harness._internal.reporting.diagram.model import GUESSED_PROFILE
 from multicast_harness._internal.scenario.cluster_config.corosync_rejections import RejectedConfigError
-from multicast_harness._internal.scenario.source import Data
 from multicast_harness._internal.secrets import redact
 from multicast_harness._internal.site.changes import SiteChange
 from multicast_harness._internal.terminal import replace_unprintable
-from multicast_harness._internal.workflows.case.forecast import without_guessed_snooping
+from multicast_harness._internal.workflows.case.forecast import import_site, without_guessed_snooping
 from multicast_harness._internal.workflows.case.incident.selection import has_probable_cause, past_incident
-from multicast_harness._internal.workflows.case.proposals import Proposal
+from multicast_harness._internal.workflows.case.proposals import ChosenFix, Proposal
 from multicast_harness._internal.workflows.case.reading import (
     Reading,
     apply_rules,
@@ -54,10 +53,7 @@ from multicast_harness._internal.workflows.health.symptom import Symptom
 from multicast_harness._internal.workflows.trial import OnProgress, TimedBatch
 from multicast_harness._internal.workflows.valid_draft import (
     ValidDraft,
-    draft_site,
     specified_fencing,
-    valid_draft,
-    with_profiles,
 )
 
 if TYPE_CHECKING:
@@ -79,8 +75,8 @@ class Case:
     simulation: Simulation = field(repr=False)
     replication: Replication | None = field(default=None, repr=False)
     replay: Replay | None = field(default=None, repr=False)
-    fencing: Mapping[str, Data] | None = field(default=None, repr=False)
-    """The ``fencing`` section of a scenario for the policy that the user specified."""
+    site: Site = field(repr=False)
+    fix: ChosenFix | None = field(default=None, repr=False)
 
     @property
     def exit_code(self) -> ExitCode:
@@ -90,7 +86,7 @@ class Case:
     @property
     def change(self) -> SiteChange | None:
         """The edits of the fix, for ``write_fix``, or None if there is no fix."""
-        return None if self.report.fix is None else self.report.fix.change
+        return None if self.fix is None else self.fix.change
 
     def as_data(self) -> dict[str, Any]:
         """Return the result as JSON-compatible data, as ``mcast diagnose --json`` prints it."""
@@ -122,26 +118,44 @@ class Case:
     def as_scenario(self) -> str:
         """Return the text of a scenario with the variants ``fault`` and ``fix``.
 
-        Raises HarnessError unless the model or a replica has reproduced the fault and verified the fix. The
-        scenario of a replica is run in a lab before it is returned. The scenario of a past incident has no
-        variant ``fix`` if no remedy survives the replay.
+        Raises HarnessError unless the model or a replica reproduces the fault, and is healthy with the fix.
+        The scenario of a replica is run in a lab before it is returned. The scenario of a past incident has
+        a variant ``fix`` only if the fix of the case survives the replay.
         """
-        if self.replay is not None and self.replay.fault is not None:
+        replay, fix = self.replay, self.fix
+        if replay is not None and replay.fault is not None:
             from multicast_harness._internal.workflows.case.incident.scenario import incident_scenario_text  # noqa: PLC0415  loads the lab code
 
-            return incident_scenario_text(self.replay.fault, self.replay.remedy)
-        replication = self.replication
-        tested = replication.fix(self.reading) if replication else None
-        if replication and replication.investigation and (tested or replication.report.hypotheses):
-            from multicast_harness._internal.workflows.case.replica.scenario import replica_scenario_text  # noqa: PLC0415  loads the lab code
+            return incident_scenario_text(replay.fault, replay.remedy_of(fix), fix, self.site)
+        writers = [self._model_scenario]
+        if fix is not None and self.replication is not None:
+            # A replica has run only its own repairs, whereas the model can run every fix that edits files.
+            tested = self.replication.fix(self.reading)
+            if len(fix.parts) == 1 and fix.includes(tested):
+                writers.insert(0, self._replica_scenario)
+            elif tested or self.replication.report.hypotheses:
+                writers.append(self._replica_scenario)
+        errors = []
+        for write in writers:
+            try:
+                return write()
+            except NoScenarioError as error:
+                errors.append(error)
+        raise errors[0]
 
-            # The scenario contains the fix that the replica has run, even if the report extends it.
-            report = replace(self.report, fix=tested or self.report.fix)
-            return replica_scenario_text(replication.investigation, report, self.fencing)
+    def _model_scenario(self) -> str:
         is_modelled = self.simulation.shows_symptom or self.simulation.filtered is not None
         if self.replay is not None and not is_modelled:
             raise NoScenarioError(f"the incident was not reproduced. {self.replay.report.text}")
-        return regression_text(self.simulation, self.report)
+        return regression_text(self.simulation, self.report, self.fix, self.site)
+
+    def _replica_scenario(self) -> str:
+        from multicast_harness._internal.workflows.case.replica.scenario import replica_scenario_text  # noqa: PLC0415  loads the lab code
+
+        assert self.fix is not None and self.replication is not None
+        if (investigation := self.replication.investigation) is None:
+            raise NoScenarioError(self.replication.report.text)
+        return replica_scenario_text(investigation, self.report, self.fix, specified_fencing(self.site))
 
 
 class CaseInterrupt(KeyboardInterrupt):
@@ -280,7 +294,7 @@ class _LabStages:
 
     def _choose_fix(
         self, reading: Reading, replication: Replication | None
-    ) -> tuple[CaseFix | None, Reading]:
+    ) -> tuple[ChosenFix | None, Reading]:
         """Return the fix as edits of the site's files, and the diagnosis with any fault that it implies."""
         may_search = bool(self.within_s)
         if not reading.faults and not (may_search and is_only_configuration(reading.material)):
@@ -301,12 +315,15 @@ class _LabStages:
     def _conclude(self, reading: Reading, replay: Replay | None, replication: Replication | None) -> Case:
         simulation, index = self.simulation, self.index
         fix, reading = self._choose_fix(reading, replication)
-        fix = fix if replay is None else replay.complete_fix(fix)
+        has_cause = has_probable_cause(reading)
+        if replay is not None:
+            fix = replay.choose_fix(fix, is_open=not has_cause and reading.assessment.next_step is None)
         if fix is not None and not fix.change.obstacles and self.within_s:
             from multicast_harness._internal.workflows.case.fix_procedure import with_procedure  # noqa: PLC0415  loads the change check
 
-            fix = with_procedure(fix, self.site, self.on_progress)
-        report = build_report(reading, index.timeline, self.observed, simulation.reproduction, fix)
+            fix = replace(fix, report=with_procedure(fix.report, self.site, self.on_progress))
+        described = None if fix is None else fix.report
+        report = build_report(reading, index.timeline, self.observed, simulation.reproduction, described)
         # The diagnosis summarises these lines in one assumption.
         harmless = {(at.source, at.line) for at in index.derived(harmless_rate_limits)}
         of_model = (entry for entry in simulation.assumptions if (entry.file, entry.line) not in harmless)
@@ -316,7 +333,7 @@ class _LabStages:
             report = replace(report, summary=summary, replica=replication.report)
             assumptions = (*replication.assumptions, *assumptions)
         if replay is not None:
-            report = replay.complete_report(report, has_cause=has_probable_cause(reading))
+            report = replay.complete_report(report, fix, has_cause=has_cause)
             assumptions = (*replay.assumptions, *assumptions)
         return Case(
             report=replace(report, assumptions=tuple(dict.fromkeys(assumptions)), plan=simulation.plan),
@@ -324,7 +341,8 @@ class _LabStages:
             simulation=simulation,
             replication=replication,
             replay=replay,
-            fencing=specified_fencing(self.site),
+            site=self.site,
+            fix=fix,
         )
 
 
@@ -341,9 +359,7 @@ def _simulate(
     valid = None
     try:
         site.check()
-        # The diagnosis reports the observed faults itself.
-        drafted = draft_site(site, site.options.vlan, site.input_assumptions) if site.devices else None
-        valid = None if drafted is None else with_profiles(valid_draft(drafted, site.devices), site.measured)
+        valid = import_site(site) if site.devices else None
         if valid is None or not _describes_network(valid):
             return not_attempted("the input contains no switch or node network configuration", observed)
         if not valid.draft.cluster and all(observed.probes.values()):

@@ -97,6 +97,8 @@ class Simulation:
     is_only_late: bool = False
     """Whether the prediction differs from the evidence only in that its loss begins later."""
     filtered: FilteredNetwork | None = None
+    replayed: Forecast | None = None
+    """The prediction with the interfaces that were observed to be down, if it shows the symptom."""
 
     @property
     def shows_symptom(self) -> bool:
@@ -137,9 +139,7 @@ def simulate(valid: ValidDraft, reading: Reading, observed: Symptom, batch: Time
         result = _with_host_interfaces(result, {n.name: n.renamed_interfaces for n in valid.draft.nodes})
     if has_down_interface and result.reproduction.status is not Status.REPRODUCED:
         with suppress(TimeLimitError):
-            return replace(
-                result, reproduction=_with_interfaces_down(valid, result, reading, observed, batch)
-            )
+            return _with_interfaces_down(valid, result, reading, observed, batch)
     return result
 
 
@@ -165,7 +165,7 @@ def _with_host_interfaces(result: Simulation, renamed: Mapping[str, Mapping[str,
 
 def _with_interfaces_down(
     valid: ValidDraft, configured: Simulation, reading: Reading, observed: Symptom, batch: TimedBatch
-) -> Reproduction:
+) -> Simulation:
     """Check whether the interfaces that were observed to be down account for the whole symptom."""
     variant = load_draft(valid, replays=True)
     plan = build(variant)
@@ -183,7 +183,7 @@ def _with_interfaces_down(
         lead = "The configuration alone causes a different failure in the model. An interface was unusable."
         status = configured.reproduction.status
     down = [nic.name for nic in valid.draft.interfaces if nic.is_down]
-    return Reproduction(
+    reproduction = Reproduction(
         status=status,
         text=f"{lead} When that observed state is replayed, the result {outcome}.",
         observed=observed.describe(),
@@ -191,6 +191,7 @@ def _with_interfaces_down(
         explanation=configured.reproduction.explanation,
         replayed=(f"a cluster interface of {listed(down)} is down, blocked or without its address",),
     )
+    return replace(configured, reproduction=reproduction, replayed=None if differences else predicted)
 
 
 def _describe_differences(predicted: Forecast, observed: Symptom) -> str:

@@ -217,7 +217,8 @@ def _of_cluster(old: object, new: object) -> Iterator[Step]:
     if new.ttl != old.ttl and new.ttl is not None:
         yield _step(data.COROSYNC, Kind.TTL, {"ttl": str(new.ttl)}, f"ttl {new.ttl}")
     if new.transport != old.transport:
-        yield _step(data.COROSYNC, Kind.TRANSPORT, {}, f"transport {new.transport}")
+        values = {"transport": str(new.transport)}
+        yield _step(data.COROSYNC, Kind.TRANSPORT, values, f"transport {new.transport}")
     if old.except_ and not new.except_:
         yield _step(data.COROSYNC, Kind.ONE_CONFIGURATION, {}, "identical configuration on all nodes")
 

@@ -18,6 +18,7 @@ _LACP = ((r"\bmode=\S+", "mode=802.3ad"), (r"\b(?:passive|on)$", "active"), (r"\
 _NUMBER = r"(?<=[ =,])\d+(?![\d/.])"
 _VLAN_LIST = r"(?<=[ =])\d[\d,-]*(?=\s|$)"
 _NUMBERED_ENTRY = re.compile(r"\s*\d+ (permit .*)")
+_EXPIRY_TIMER = re.compile(r"membership|group-timeout|age-interval|host-aging-time")
 _TAGGED_PORTS = r"\btagged[ =]\S+"
 _BRIDGE_PORT = r"^(?:/interface bridge port )?add .*\binterface=.*"
 _LACP_RATES = (
@@ -50,6 +51,8 @@ def text_edits(old: Configuration, text: str, key: SettingKey, value: object) ->
         numbers.update(old.device.vlans[vlan].lines.values())
     if key.name == "querier":
         numbers.update(svi.lines.get("igmp", 0) for svi in old.device.svis(vlan))
+    if key.name == "membership_interval":  # The timer can be a global setting, which belongs to no subject.
+        numbers.update(line.number for line in old.ledger.lines)
     numbers.update(
         line.number for line in old.ledger.lines if subjects.intersection(old.ledger.subjects(line))
     )
@@ -107,6 +110,9 @@ def _line_edits(line: str, key: SettingKey, value: object) -> Iterator[str]:
     elif key.name == "querier" and value is True:
         yield ""
         yield line.removesuffix(" disable")
+    elif key.name == "membership_interval" and value is None and _EXPIRY_TIMER.search(line):
+        yield from _substitutions(line, [(r" membership-interval=\S+", "")])
+        yield ""
     elif key.name == "lacp":
         yield from _substitutions(line, _LACP)
     elif key.name == "portfast":

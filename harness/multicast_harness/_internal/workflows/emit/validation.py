@@ -34,6 +34,7 @@ _EXTRA_FIELDS = {
     Kind.UPDELAY: {"ms", "ms_before"},
     Kind.NETMTU: {"mtu"},
     Kind.TTL: {"ttl"},
+    Kind.TRANSPORT: {"transport"},
     Kind.MULTICAST_ADDRESS: {"group"},
     Kind.CLUSTER_TIMERS: _EDIT_FIELDS,
     Kind.CLUSTER_LINKS: _EDIT_FIELDS,

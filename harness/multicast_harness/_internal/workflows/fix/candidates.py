@@ -24,6 +24,7 @@ from multicast_harness._internal.workflows.fix.traffic_candidates import (
     cluster_changes,
     group_changes,
     packet_size_changes,
+    ttl_changes,
 )
 
 __all__ = ["CandidateChange", "Change", "Place", "Risk", "candidate_changes"]
@@ -41,6 +42,7 @@ def candidate_changes(variant: LoadedVariant, plan: Plan) -> tuple[CandidateChan
         host_changes(network, plan),
         failover_changes(network, plan),
         vlan_changes(network),
+        ttl_changes(variant, plan),
         cluster_changes(variant, plan),
         setting_changes(plan),
         packet_size_changes(variant),

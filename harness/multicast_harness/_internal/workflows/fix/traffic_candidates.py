@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from ipaddress import IPv4Network
 
 from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.types.streams import Cast
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.tools import CorosyncUse
@@ -75,6 +76,24 @@ def packet_size_changes(variant: LoadedVariant) -> Iterator[CandidateChange]:
                 )
 
 
+def ttl_changes(variant: LoadedVariant, plan: Plan) -> Iterator[CandidateChange]:
+    """Propose a TTL with which the multicast of each stream or cluster can pass all routers."""
+    needed = _needed_ttl(plan)
+    ttls = {stream.name: stream.ttl for stream in plan.streams if stream.cast is Cast.MULTICAST}
+    for tool in plan.tools:
+        if isinstance(tool, PlanCorosync) and tool.transport.needs_multicast:
+            ttls[tool.name] = tool.hops
+    for name, ttl in ttls.items():
+        if ttl < needed and hasattr(variant.scenario.traffic.get(name), "ttl"):
+            change = (("traffic", name, "ttl"), str(needed))
+            yield CandidateChange(text=f"set ttl to {needed} for {name}", risk=Risk.NONE, changes=(change,))
+
+
+def _needed_ttl(plan: Plan) -> int:
+    """Return a TTL that is sufficient even if a path crosses every router."""
+    return len({host.node or host.name for host in plan.routers if host.forwards}) + 1
+
+
 def cluster_changes(variant: LoadedVariant, plan: Plan) -> Iterator[CandidateChange]:
     """Yield the candidate changes to the corosync configuration."""
     tools = {tool.name: tool for tool in plan.tools if isinstance(tool, PlanCorosync)}
@@ -87,10 +106,6 @@ def cluster_changes(variant: LoadedVariant, plan: Plan) -> Iterator[CandidateCha
             yield CandidateChange(
                 text=f"use the same configuration on all nodes of {name}", risk=Risk.NONE, changes=(change,)
             )
-        networks = len({host.node or host.name for host in plan.routers if host.forwards}) + 1
-        if tool.hops < networks and tool.transport.needs_multicast:
-            change = ((*place, "ttl"), str(networks))
-            yield CandidateChange(text=f"set ttl to {networks} for {name}", risk=Risk.NONE, changes=(change,))
         if tool.net_mtu > _DEFAULT_MTU:
             change = ((*place, "netmtu"), str(_DEFAULT_MTU))
             yield CandidateChange(

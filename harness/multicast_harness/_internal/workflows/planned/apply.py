@@ -29,6 +29,7 @@ from multicast_harness._internal.workflows.emit.site_change import describe_test
 from multicast_harness._internal.workflows.planned import cluster, firewalld, firewalls
 from multicast_harness._internal.workflows.planned.files import NoPatchError, PlannedFiles
 from multicast_harness._internal.workflows.planned.network import patch_network, with_bond_name
+from multicast_harness._internal.workflows.planned.network_settings import describe_settings
 from multicast_harness._internal.workflows.planned.switches import check_commands
 
 _RUNNING_STATE_ONLY = "it changes only the running state, and no file"
@@ -50,10 +51,11 @@ def apply_change(change: SiteChange, site: Site) -> SiteChange:
                     problems.append(f"for {tested.device}, {describe_test(tested)}")
             elif isinstance(edit, ManualEdit) and edit.excerpt:
                 cluster.merge_settings(files, edit.excerpt)
+            elif isinstance(edit, HostCommands):
+                edits.append(edit)  # The commands remain useful even if no file can be patched.
+                edits[-1] = replace(edit, summary=_make_permanent(files, edit))
             else:
                 edits.append(edit)
-            if isinstance(edit, HostCommands):
-                _make_permanent(files, edit)
         except (NoPatchError, InputFileError, InvalidFileError) as error:
             problems.append(str(error))
     try:
@@ -118,13 +120,16 @@ def _apply_patch(files: PlannedFiles, patch: FilePatch) -> None:
     files.update(member, apply_hunks(files.text(member), patch.hunks), patch.device)
 
 
-def _make_permanent(files: PlannedFiles, edit: HostCommands) -> None:
-    """Edit the files from which a host loads the settings that some commands change. Raises NoPatchError."""
+def _make_permanent(files: PlannedFiles, edit: HostCommands) -> str:
+    """Edit the files from which a host loads the settings that some commands change. Raises NoPatchError.
+
+    Return a description of the edits if they concern only the host's interfaces, or else an empty string.
+    """
     if edit.commands == (START_COROSYNC,):
-        return
+        return ""
     if edit.lasting_path:
         firewalls.patch_proxmox_file(files, edit.device, edit.lasting, edit.lasting_path)
-        return
+        return ""
     try:
         commands = [shlex.split(line) for line in edit.lasting or edit.commands]
         undo = [shlex.split(line) for line in edit.undo]
@@ -142,5 +147,7 @@ def _make_permanent(files: PlannedFiles, edit: HostCommands) -> None:
             firewalls.patch_proxmox_file(files, edit.device, [firewalls.proxmox_rule(argv)])
         else:
             of_network.append(argv)
-    if of_network:
-        patch_network(files, edit.device, of_network, undo)
+    if not of_network:
+        return ""
+    changed = patch_network(files, edit.device, of_network, undo)
+    return describe_settings(changed, edit.device) if of_network == commands else ""

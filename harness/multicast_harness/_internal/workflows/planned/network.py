@@ -17,6 +17,7 @@ from multicast_harness._internal.ingest.draft.hosts.uplinks import is_host, upli
 from multicast_harness._internal.ingest.host_inputs import network_files
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.changes import HostCommands, ManualEdit
+from multicast_harness._internal.site.devices import STANDARD_MTU
 from multicast_harness._internal.workflows.emit.site_change import BOND
 from multicast_harness._internal.workflows.planned import network_edits as edits
 from multicast_harness._internal.workflows.planned.files import NoPatchError, PlannedFiles, unknown_lines
@@ -36,13 +37,31 @@ _ORDER = ("parent", "master", "address", "route")
 """The settings that others depend on, in order. The VLAN ID is last, because it can rename an interface."""
 
 
-def patch_network(files: PlannedFiles, host: str, commands: Sequence[Argv], undo: Sequence[Argv]) -> None:
-    """Edit the network files of a host, so that they produce the effect of commands. Raises NoPatchError."""
+def patch_network(files: PlannedFiles, host: str, commands: Sequence[Argv], undo: Sequence[Argv]) -> Settings:
+    """Edit the network files of a host, so that they produce the effect of commands. Raises NoPatchError.
+
+    Return the settings that had to be changed.
+    """
     wanted = wanted_settings(commands, undo)
     editor = _NetworkEditor(files, host)
-    for key in sorted(wanted, key=lambda key: _rank(key, wanted[key])):
-        if not editor.has(key, wanted[key]) and not editor.set(key, wanted):
+    before = editor.implicit_bridge_mtus()
+    changed: Settings = {}
+
+    def require(key: Key) -> None:
+        if editor.has(key, wanted[key]):
+            return
+        if not editor.set(key, wanted):
             raise NoPatchError(f"{key} must be changed manually in the network files of {host}")
+        changed[key] = wanted[key]
+
+    for key in sorted(wanted, key=lambda key: _rank(key, wanted[key])):
+        require(key)
+    # In the kernel, a bridge follows the MTU of its ports. ifupdown2 resets it unless the file specifies it.
+    for key, mtu in editor.implicit_bridge_mtus().items():
+        if key not in wanted and mtu > before.get(key, mtu):
+            wanted[key] = str(mtu)
+            require(key)
+    return changed
 
 
 def with_bond_name(edit: HostCommands, site: Site) -> HostCommands | ManualEdit:
@@ -101,9 +120,21 @@ class _NetworkEditor:
 
     def has(self, key: Key, value: str) -> bool:
         """Return whether the files already produce a setting."""
-        if key.name == "mtu":
-            return str(inherited_mtu(self._parsed.device, key.interface)) == value
-        return self._settings.get(key, "") == value
+        if key.name != "mtu":
+            return self._settings.get(key, "") == value
+        if key in self.implicit_bridge_mtus() and value != str(STANDARD_MTU):
+            return False
+        return str(inherited_mtu(self._parsed.device, key.interface)) == value
+
+    def implicit_bridge_mtus(self) -> dict[Key, int]:
+        """Return the MTU that each Linux bridge without an MTU of its own can take from its ports."""
+        device, mtus = self._parsed.device, {}
+        for name, bridge in device.bridges.items():
+            key = Key(name, "mtu")
+            if not bridge.kind and key not in self._settings:
+                ports = (inherited_mtu(device, port) for port in bridge.ports)
+                mtus[key] = min(ports, default=STANDARD_MTU)
+        return mtus
 
     def set(self, key: Key, wanted: Settings) -> bool:
         """Change one of the wanted settings. Return False if no edit achieves that."""

@@ -13,6 +13,7 @@ from multicast_harness._internal.site.devices import STANDARD_MTU, Device, Port
 from multicast_harness._internal.site.host_settings.defaults import KERNEL_DEFAULTS
 from multicast_harness._internal.site.host_settings.interfaces import bond_options, bridge_options
 from multicast_harness._internal.site.vlan_ranges import vlans
+from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.planned.files import NoPatchError
 
 Argv = Sequence[str]
@@ -26,6 +27,7 @@ BRIDGE_OPTIONS = (
 )
 _BOND_OPTIONS = ("mode", "updelay", "lacp_rate")
 _LINK_OPTIONS = ("mtu", "id", "master", *_BOND_OPTIONS, *BRIDGE_OPTIONS)
+_TITLES = {"mtu": "MTU", "id": "VLAN ID", "pvid": "untagged VLAN", "mode": "bond mode"}
 PRESENT = "yes"
 """The value of an address, a route or a tagged VLAN that exists."""
 
@@ -78,6 +80,19 @@ def _port_vlans(name: str, port: Port) -> Settings:
     if untagged := port.native or port.vlan:
         found[Key(name, "pvid")] = str(untagged)
     return found
+
+
+def describe_settings(changed: Settings, host: str) -> str:
+    """Return a clause that tells the user to make some changes, or "" if it would have to omit one."""
+    interfaces: dict[tuple[str, str], list[str]] = {}
+    for key, value in changed.items():
+        if key.name not in _TITLES:
+            return ""
+        interfaces.setdefault((_TITLES[key.name], value), []).append(key.interface)
+    clauses = []
+    for (title, value), names in interfaces.items():
+        clauses.append(f"set the {title} of {join_names(sorted(names))} on {host} to {value}")
+    return ", and ".join(clauses)
 
 
 def inherited_mtu(device: Device, name: str) -> int:

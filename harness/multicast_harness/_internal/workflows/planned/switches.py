@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from dataclasses import replace
 from ipaddress import IPv4Interface, IPv4Network
 from itertools import chain
@@ -21,6 +21,7 @@ from multicast_harness._internal.scenario.sections.switches import Switch
 from multicast_harness._internal.site.changes import CommandStatus, SettingKey, SwitchCommands
 from multicast_harness._internal.site.port_index import PortIndex, member_vlans
 from multicast_harness._internal.site.port_trees import port_tree
+from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 from multicast_harness._internal.workflows.change_check.inputs.written_fix import with_commit
 from multicast_harness._internal.workflows.emit.changes import profile_defaults
 from multicast_harness._internal.workflows.emit.comparison import ALLOWED, changed_values, comparable_settings
@@ -32,6 +33,7 @@ from multicast_harness._internal.workflows.emit.differences import (
     write_change,
 )
 from multicast_harness._internal.workflows.emit.ios_releases import has_unified_mtu
+from multicast_harness._internal.workflows.emit.substitution import is_safe_name
 from multicast_harness._internal.workflows.emit.text_edits import (
     access_list_edits,
     text_edits,
@@ -40,6 +42,7 @@ from multicast_harness._internal.workflows.emit.text_edits import (
 from multicast_harness._internal.workflows.planned.files import PlannedFiles, unknown_lines
 
 _USUAL_PREFIX = 24
+_TIMERS = frozenset({"membership_interval", "querier.query_interval"})
 
 
 def check_commands(edit: SwitchCommands, files: PlannedFiles) -> SwitchCommands:
@@ -52,7 +55,8 @@ def check_commands(edit: SwitchCommands, files: PlannedFiles) -> SwitchCommands:
     old = named_switches(files.site.switches).get(edit.device)
     if old is None:
         return replace(edit, reason=f"the input has no configuration of {edit.device}")
-    edit = _with_querier_address(edit, old, files.site)
+    edit = replace(edit, intended=tuple((_in_default_vlan(key, old), value) for key, value in edit.intended))
+    edit = _with_bridge_name(_with_querier_address(edit, old, files.site), old)
     if has_unified_mtu(old.device):
         edit = replace(edit, commands=_without_jumbo(edit.commands), undo=_without_jumbo(edit.undo))
     if edit.placeholders:
@@ -60,6 +64,15 @@ def check_commands(edit: SwitchCommands, files: PlannedFiles) -> SwitchCommands:
     if not edit.intended:
         return replace(edit, reason="the input does not show the ports that they change")
     return _replay(edit, old) if supports(old) else _patch(edit, old, files)
+
+
+def _in_default_vlan(key: SettingKey, old: Configuration) -> SettingKey:
+    """Assign a multicast setting to the default VLAN, because a scenario without VLANs specifies none."""
+    is_of_switch = key.name in {"stp", "mtu"} or key.name.startswith("acl ")
+    has_vlans = bool(old.device.vlans.keys() - {DEFAULT_VLAN})
+    if key.vlan or key.port or is_of_switch or (key.name == "snooping" and has_vlans):
+        return key
+    return key._replace(vlan=DEFAULT_VLAN)
 
 
 def _without_jumbo(commands: tuple[str, ...]) -> tuple[str, ...]:
@@ -153,6 +166,8 @@ def _is_expected(key: SettingKey, value: object, intended: Collection[SettingKey
         return True
     if key.name == "mtu":  # Some switches have one MTU for all ports.
         return any(other.name == "mtu" for other in intended)
+    if (timer := key.name.removeprefix("mld.")) in _TIMERS:  # Some switches have one timer for all VLANs.
+        return any(other.name == timer or (other.vlan == key.vlan and not other.port) for other in intended)
     if key.port:
         # The members of a LAG follow it, and a port that becomes a trunk gains VLANs.
         is_implied = key.name in {"state", "lacp_rate", "portfast"} or (key.name == ALLOWED and bool(value))
@@ -177,6 +192,14 @@ def _settings(configuration: Configuration, vlans: Collection[int]) -> dict[Sett
     return settings
 
 
+def _with_bridge_name(edit: SwitchCommands, old: Configuration) -> SwitchCommands:
+    """Replace the placeholder for a switch's bridge. As in an import, the largest bridge is the switch."""
+    bridge = max(old.device.bridges.values(), key=lambda each: len(each.ports), default=None)
+    if bridge is None or "BRIDGE" not in edit.placeholders or not is_safe_name(bridge.name):
+        return edit
+    return _filled(edit, {"BRIDGE": bridge.name})
+
+
 def _with_querier_address(edit: SwitchCommands, old: Configuration, site: Site) -> SwitchCommands:
     """Replace the placeholders for a querier's address with an address in the cluster's subnet."""
     subnet = _cluster_subnet(site)
@@ -194,16 +217,22 @@ def _with_querier_address(edit: SwitchCommands, old: Configuration, site: Site) 
     if address is None:
         return edit
     values = {"ADDRESS": str(address), "MASK": str(subnet.netmask), "LENGTH": str(subnet.prefixlen)}
+    note = "" if own else f"no device in the input has the address {address}; check that it is unused"
+    return replace(_filled(edit, values), note=note)
+
+
+def _filled(edit: SwitchCommands, values: Mapping[str, str]) -> SwitchCommands:
+    """Return some commands with values in place of their placeholders."""
+    pattern = re.compile(rf"\b(?:{'|'.join(values)})\b")
 
     def fill(line: str) -> str:
-        return re.sub(r"\b(?:ADDRESS|MASK|LENGTH)\b", lambda match: values[match[0]], line)
+        return pattern.sub(lambda match: values[match[0]], line)
 
     return replace(
         edit,
         commands=tuple(map(fill, edit.commands)),
         undo=tuple(map(fill, edit.undo)),
         placeholders=tuple(name for name in edit.placeholders if name not in values),
-        note="" if own else f"no device in the input has the address {address}; check that it is unused",
     )
 
 

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import asdict, dataclass
 from functools import cached_property
 
-from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.needs.delivery import Health
@@ -15,9 +15,11 @@ from multicast_harness._internal.workflows.procedures.instructions.shell import 
 from multicast_harness._internal.workflows.procedures.instructions.steps import step_instructions
 from multicast_harness._internal.workflows.procedures.instructions.switches import save_commands
 from multicast_harness._internal.workflows.procedures.ordering.steps import StepTransition
+from multicast_harness._internal.workflows.rehearsal.check_results import failing_checks
 from multicast_harness._internal.workflows.rehearsal.known_limits import step_limits
 from multicast_harness._internal.workflows.rehearsal.observation import StepResult
 from multicast_harness._internal.workflows.rehearsal.rehearser import ProcedureTrial
+from multicast_harness._internal.workflows.replica.site_replica import SOURCE
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -294,7 +296,7 @@ class Runbook:
 
     @property
     def limits(self) -> list[Assumption]:
-        """The known limits that could hide the harm of a step or of a rehearsed way back."""
+        """The failing checks, and the limits that could hide the harm of a step or of a way back."""
         start = self.trial.results[0].slot.transition.before
         limits: list[Assumption] = []
         for step in self.steps:
@@ -305,7 +307,14 @@ class Runbook:
                 )
             if step.rollback is not None:
                 limits += step.rollback.assumptions
-        return limits
+        return [*self._failing_checks(), *limits]
+
+    def _failing_checks(self) -> Iterator[Assumption]:
+        steps = self.steps
+        for step in steps:
+            for problem in failing_checks(step.instructions, step.result, is_last=step is steps[-1]):
+                reason = f'a check of step {step.number}, "{step.text}", would fail: it {problem}'
+                yield AssumptionCode.UNMET_PRECONDITION.assumption(file=SOURCE, reason=reason)
 
     def as_data(self) -> dict[str, object]:
         """Return the runbook as a JSON object."""
@@ -324,7 +333,7 @@ class Runbook:
 def _block_data(block: CommandBlock) -> dict[str, object]:
     """Return a block as a JSON object, which has only the self-contained form of the commands."""
     data = asdict(block)
-    del data["functions"], data["body"]
+    del data["functions"], data["body"], data["requirements"]
     return data
 
 

@@ -44,6 +44,7 @@ from multicast_harness._internal.workflows.case.incident.runs import (
     start_setup,
 )
 from multicast_harness._internal.workflows.case.incident.script import Script
+from multicast_harness._internal.workflows.health.comparison import Aspect, Property
 from multicast_harness._internal.workflows.replica.budget import DEFAULT_S, Budget
 from multicast_harness._internal.workflows.replica.scenario_runs import ScenarioRuns
 from multicast_harness._internal.workflows.trial import OnProgress, TimedBatch
@@ -96,7 +97,10 @@ class ReplayExperiment:
         """Return the differences between a run and the logs."""
         logged = self._pattern
         replayed = replayed_pattern(run.outcome, logged, self._network.cluster)
-        return [describe_difference(key, logged, replayed) for key in logged.differences(replayed)]
+        # Whether a resumed node first forms a ring of its own, or rejoins at once, is a race.
+        racing = {Property(Aspect.QUORUM, (node,)) for node in run.setup.script.paused_nodes}
+        keys = [key for key in logged.differences(replayed) if key not in racing]
+        return [describe_difference(key, logged, replayed) for key in keys]
 
     def screen(self, scripts: Iterable[Script]) -> None:
         """Predict scripts until one matches, and then its remedies. Raises TimeLimitError, HarnessError.

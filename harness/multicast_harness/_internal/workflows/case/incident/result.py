@@ -32,6 +32,7 @@ from multicast_harness._internal.workflows.case.incident.remedies import (
 )
 from multicast_harness._internal.workflows.case.incident.runs import MODEL, ReplayRun
 from multicast_harness._internal.workflows.case.incident.script import LOGGED
+from multicast_harness._internal.workflows.case.proposals import ChosenFix
 from multicast_harness._internal.workflows.case.repair import command_steps
 from multicast_harness._internal.workflows.emit.hosts import commands_between
 from multicast_harness._internal.workflows.trial import edited
@@ -75,45 +76,49 @@ class Replay:
         has_tried_trigger = bool(self.report.backend) and trigger is not None and trigger.origin == LOGGED
         return has_tried_trigger or self.is_interrupted or self.report.backend not in {"", MODEL}
 
-    def complete_fix(self, earlier: CaseFix | None) -> CaseFix | None:
-        """Return the fix of the case. ``earlier`` is the remedy of the diagnosed cause."""
-        if self.fix is None or earlier is None:
-            return self.fix or earlier
+    def choose_fix(self, earlier: ChosenFix | None, *, is_open: bool) -> ChosenFix | None:
+        """Return the fix of the case. ``earlier`` is the remedy of the diagnosed cause.
+
+        ``is_open`` is true if no cause is probable, and no check could still find one.
+        """
+        if self.fix is None:
+            is_verified = earlier is not None and earlier.report.is_verified
+            needs_precaution = is_open and not is_verified
+            return ChosenFix.of(self.precaution) if self.precaution and needs_precaution else earlier
+        if earlier is None:
+            return ChosenFix.of(self.fix)
+        advice = earlier.report
         if self.fix.change.is_manual and not earlier.change.obstacles:
             # An edit of the files that removes the cause is preferable to new hardware that tolerates it.
             note = f"to survive the same trigger, {self.fix.text} ({_proof(self.fix)})"
-            return replace(earlier, notes=(*earlier.notes, note))
+            return replace(earlier, report=replace(advice, notes=(*advice.notes, note)))
         commands: list[str] = []
-        for step in earlier.steps:
+        for step in advice.steps:
             commands += step.commands
-        note = f"the general advice for this cause is to {earlier.text}"
+        note = f"the general advice for this cause is to {advice.text}"
         if commands:
             note += f" ({'; '.join(commands)})"
-        return replace(self.fix, notes=(*self.fix.notes, note), remaining=earlier.remaining)
+        return ChosenFix.of(replace(self.fix, notes=(*self.fix.notes, note), remaining=advice.remaining))
 
-    def complete_report(self, report: CaseReport, *, has_cause: bool) -> CaseReport:
+    def remedy_of(self, fix: ChosenFix | None) -> RemedyTrial | None:
+        """Return the trial of a case's fix, or None if the case has chosen another fix."""
+        return self.remedy if fix is not None and fix.includes(self.fix or self.precaution) else None
+
+    def complete_report(self, report: CaseReport, fix: ChosenFix | None, *, has_cause: bool) -> CaseReport:
         """Add the replay to a report. ``has_cause`` is true if the diagnosis has found a probable cause."""
-        report = replace(report, incident=self.report)
+        report, summary = replace(report, incident=self.report), report.summary
         trigger, weakness = self.report.trigger, self.report.weakness
-        if trigger is None or not self.is_conclusive:
-            return report if has_cause else self._with_precaution(report)
-        cause = report.summary.cause if has_cause else f"The trigger was that {trigger.text}."
-        if weakness is not None:
-            cause += f" The weakness is that {weakness.text}."
-        action = report.summary.action
-        if (fix := report.fix) is not None and self.fix is not None and fix.text == self.fix.text:
-            remaining = "".join(f" Not covered: {fault}." for fault in fix.remaining)
-            action = f"To fix it, {fix.text} ({_proof(fix)}).{remaining}"
-            report = replace(report, distinguish=None)
-        return replace(report, summary=replace(report.summary, cause=cause, action=action))
-
-    def _with_precaution(self, report: CaseReport) -> CaseReport:
-        """Recommend the precaution, unless a fix is verified or a check could still find the cause."""
-        is_verified = report.fix is not None and report.fix.is_verified
-        if self.precaution is None or is_verified or report.distinguish is not None:
-            return report
-        action = f"To survive another such failure, {self.precaution.text} (this fix has not been verified)."
-        return replace(report, fix=self.precaution, summary=replace(report.summary, action=action))
+        if trigger is not None and self.is_conclusive:
+            cause = summary.cause if has_cause else f"The trigger was that {trigger.text}."
+            if weakness is not None:
+                cause += f" The weakness is that {weakness.text}."
+            summary = replace(summary, cause=cause)
+        if fix is None or self.remedy_of(fix) is None:
+            return replace(report, summary=summary)
+        purpose = "To fix it" if self.is_conclusive else "To survive another such failure"
+        remaining = "".join(f" Not covered: {fault}." for fault in fix.report.remaining)
+        action = f"{purpose}, {fix.report.text} ({_proof(fix.report)}).{remaining}"
+        return replace(report, summary=replace(summary, action=action), distinguish=None)
 
 
 def describe_experiment(experiment: ReplayExperiment, site: Site, facts: FactIndex, remark: str) -> Replay:

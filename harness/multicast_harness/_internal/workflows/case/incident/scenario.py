@@ -2,12 +2,24 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Any
 
+from multicast_harness._internal.errors import HarnessError
+from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.workflows.audit.reproduction import lab_speed
+from multicast_harness._internal.workflows.case.fix_variant import file_edits
 from multicast_harness._internal.workflows.case.incident.remedies import RemedyTrial
-from multicast_harness._internal.workflows.case.incident.runs import MODEL, ReplayRun
+from multicast_harness._internal.workflows.case.incident.runs import (
+    MODEL,
+    ReplayRun,
+    ReplaySetup,
+    predict_setup,
+)
+from multicast_harness._internal.workflows.case.lab_errors import describe_error
+from multicast_harness._internal.workflows.case.proposals import ChosenFix
 from multicast_harness._internal.workflows.case.regression import FAULT, FIX, MARK, NoScenarioError
 from multicast_harness._internal.workflows.case.replica.scenario import passing_expectations
 from multicast_harness._internal.workflows.scenario_data import (
@@ -16,14 +28,19 @@ from multicast_harness._internal.workflows.scenario_data import (
     dump_scenario,
     variant_changes,
 )
-from multicast_harness._internal.workflows.trial import duration
+from multicast_harness._internal.workflows.trial import TimedBatch, duration
 from multicast_harness._internal.workflows.valid_draft import validate_text
 
 _Section = dict[str, Any]
 
 
-def incident_scenario_text(fault: ReplayRun, remedy: RemedyTrial | None) -> str:
-    """Return a scenario whose expectations the runs have met. Raises NoScenarioError."""
+def incident_scenario_text(
+    fault: ReplayRun, remedy: RemedyTrial | None, chosen: ChosenFix | None, site: Site
+) -> str:
+    """Return a scenario whose expectations the runs have met. Raises NoScenarioError.
+
+    ``remedy`` is the trial of the ``chosen`` fix, if that fix has survived the replay.
+    """
     setup, trigger = fault.setup, fault.setup.script.trigger
     is_for_lab = fault.backend != MODEL
     sections = setup.sections(is_for_lab=is_for_lab)
@@ -33,9 +50,10 @@ def incident_scenario_text(fault: ReplayRun, remedy: RemedyTrial | None) -> str:
         raise NoScenarioError(f"no expectation can express the incident: {fault.effect}")
     variants = {FAULT: {"role": FAULT, "about": f"{fault.effect}.", "timeline": timeline}}
     variants[FAULT]["expect"] = BlockList((*_met(fault, [_whole_before(fault)]), *symptoms))
-    if remedy is not None and (run := remedy.last_run) is not None:
-        repaired = remedy.setup.sections(is_for_lab=is_for_lab)
-        fix: _Section = {"role": FIX, "about": remedy.candidate.text, "timeline": repaired.pop("timeline")}
+    if remedy is not None and chosen is not None and (run := remedy.last_run) is not None:
+        fixed = remedy.setup if chosen.change.obstacles else _patched_setup(fault, chosen, site)
+        repaired = fixed.sections(is_for_lab=is_for_lab)
+        fix: _Section = {"role": FIX, "about": f"{chosen.report.text}.", "timeline": repaired.pop("timeline")}
         fix |= variant_changes(sections, repaired)
         # The variant has the times of the incident, which are no harder to survive than the margin.
         fix["expect"] = BlockList(_met(run, list(_health(run, fault, remedy.setup.end_s))))
@@ -54,6 +72,19 @@ def incident_scenario_text(fault: ReplayRun, remedy: RemedyTrial | None) -> str:
         if not (problems := validate_text(text)):
             return text
     raise NoScenarioError(f"a lab cannot run this replay: {problems[0].message}")
+
+
+def _patched_setup(fault: ReplayRun, chosen: ChosenFix, site: Site) -> ReplaySetup:
+    """Return the replay in the network that the written fix produces. Raises NoScenarioError."""
+    try:
+        network = fault.setup.network.revised(file_edits(chosen, site, replays=True))
+        setup = replace(fault.setup, network=network)
+        run = predict_setup(setup, TimedBatch(math.inf, lambda _: None))
+    except HarnessError as error:
+        raise NoScenarioError(f"the model cannot use the fixed network: {describe_error(error)}") from error
+    if not run.is_harmless:
+        raise NoScenarioError(f"the edited files do not survive the replay in the model: {run.effect}")
+    return setup
 
 
 def _met(run: ReplayRun, candidates: list[_Section]) -> list[_Section]:

@@ -90,6 +90,14 @@ class Script:
         return any(episode.transfer is not None for episode in self.episodes)
 
     @property
+    def paused_nodes(self) -> set[str]:
+        """The nodes on which the script pauses corosync."""
+        nodes: set[str] = set()
+        for episode in self.episodes:
+            nodes.update(str(step["pause"]) for step in episode.failure.steps if "pause" in step)
+        return nodes
+
+    @property
     def is_pause(self) -> bool:
         """Whether the script only pauses corosync, and leaves the network intact."""
         return all("pause" in step for episode in self.episodes for step in episode.failure.steps)

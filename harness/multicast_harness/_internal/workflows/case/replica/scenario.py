@@ -15,6 +15,7 @@ from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.net.protocols.firewall.packet import UDP
 from multicast_harness._internal.reporting.case import CaseReport
+from multicast_harness._internal.workflows.case.proposals import ChosenFix
 from multicast_harness._internal.workflows.case.regression import MARK, NoScenarioError
 from multicast_harness._internal.workflows.case.replica.description import describe_replica, describe_run
 from multicast_harness._internal.workflows.replica.cluster_runs import FaultRun, FixRun
@@ -40,15 +41,20 @@ _MIN_PAUSE = "6s"
 
 
 def replica_scenario_text(
-    investigation: Investigation, report: CaseReport, fencing: Mapping[str, object] | None = None
+    investigation: Investigation, report: CaseReport, fix: ChosenFix, fencing: Mapping[str, object] | None
 ) -> str:
-    """Return the scenario, after both of its variants have passed in a lab. Raises NoScenarioError."""
+    """Return the scenario, after both of its variants have passed in a lab. Raises NoScenarioError.
+
+    The removal of an injected fault is the variant ``fix`` only if the chosen fix edits no file.
+    """
     injections = investigation.injections
     recovers_from_injection = injections.removal is not None and injections.removal.recovers
     if injections.matches and recovers_from_injection:
         sections = _injected_fault(injections)
+        if not fix.change.obstacles:
+            del sections["variants"][FIX]
     else:
-        sections = _restored_fault(investigation, report)
+        sections = _restored_fault(investigation, report, fix)
     if fencing and CLUSTER in sections["traffic"]:
         sections["traffic"][CLUSTER]["fencing"] = dict(fencing)
     sections["assumptions"] = [_without_empty(entry.as_data()) for entry in investigation.assumptions]
@@ -69,14 +75,15 @@ def _injected_fault(injections: Injections) -> Section:
     return sections
 
 
-def _restored_fault(investigation: Investigation, report: CaseReport) -> Section:
+def _restored_fault(investigation: Investigation, report: CaseReport, fix: ChosenFix) -> Section:
     """Return the scenario for a cause in the recorded state. Raises NoScenarioError."""
     is_reproduced = report.replica is not None and report.replica.status.is_match
     is_verified = is_reproduced and investigation.findings.is_verified
-    if report.fix is None or not is_verified:
+    others = [part.fix.text for part in fix.parts if part.fix.tested_in != "replica"]
+    if len(others) == len(fix.parts) or not is_verified:
         raise NoScenarioError("no fix for the diagnosed cause was verified in the replica")
     daemon = investigation.daemon
-    about_fix = f"{report.fix.text}."
+    about_fix = " ".join((f"{fix.report.text}.", *(f"Not in this variant: {text}." for text in others)))
     if isinstance(daemon, Corosync) and daemon.fault is not None and daemon.fix is not None:
         sections = _cluster(daemon.fault, daemon.fix, about_fix)
     else:

@@ -47,14 +47,14 @@ changes:
   transport:
     - lines: |
         totem {
-          transport: udpu
+          transport: {transport}
         }
       undo: |
         totem {
           transport: udp
         }
       proof: corosync-cfgtool -s
-      shows: transport udpu
+      shows: transport {transport}
       watch: >-
         every node needs a nodelist entry with ring0_addr; a reload does not apply this change, even though it
         prints "Done"; stop the HA services, then restart corosync on all nodes at about the same time

@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
+from multicast_harness._internal.workflows.procedures.instructions.requirements import Requirement
+
 
 class CommandKind(StrEnum):
     """The way in which an operator uses a block of lines."""
@@ -89,6 +91,8 @@ class CommandBlock:
     outline: Outline | None = None
     functions: tuple[ShellFunction, ...] = ()
     body: tuple[str, ...] = ()
+    requirements: tuple[Requirement, ...] = ()
+    """The facts that the lines of a check demand, as far as a rehearsal can evaluate them."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -21,6 +21,7 @@ from multicast_harness._internal.workflows.procedures.instructions.model import 
     CommandBlock,
     ShellFunction,
 )
+from multicast_harness._internal.workflows.procedures.instructions.requirements import QueryRequirement
 from multicast_harness._internal.workflows.procedures.instructions.shell import define
 from multicast_harness._internal.workflows.procedures.ordering.assessments import assessment_of
 from multicast_harness._internal.workflows.procedures.ordering.steps import StepAction, StepTransition
@@ -134,4 +135,7 @@ def _query_block(node: str, old: ReceivedQueries | None, new: ReceivedQueries) -
     call = " ".join(["await_query", str(limit_s), quote(new.interface), *replaced])
     note = f"await_query waits up to {limit_s} s for an IGMP query, and prints the address of the querier."
     lines = (*define(_AWAIT_QUERY), call)
-    return CommandBlock(devices=(node,), lines=lines, notes=(note,), outline=ONLY_WAITS)
+    query = QueryRequirement(interface=new.interface, limit_s=limit_s, replaced=tuple(replaced))
+    return CommandBlock(
+        devices=(node,), lines=lines, notes=(note,), outline=ONLY_WAITS, requirements=(query,)
+    )

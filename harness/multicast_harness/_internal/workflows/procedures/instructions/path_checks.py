@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
+from dataclasses import replace
 
 from multicast_harness._internal.ingest.draft.site_network.hosts import Bundling, Host, Uplink
 from multicast_harness._internal.ingest.draft.site_network.wiring import Card
@@ -18,10 +19,10 @@ from multicast_harness._internal.workflows.procedures.instructions.cluster.check
 )
 from multicast_harness._internal.workflows.procedures.instructions.files import quote
 from multicast_harness._internal.workflows.procedures.instructions.model import CommandBlock
+from multicast_harness._internal.workflows.procedures.instructions.requirements import PingRequirement
 from multicast_harness._internal.workflows.procedures.ordering.steps import StepAction, StepTransition
 from multicast_harness._internal.workflows.procedures.ordering.transients import list_phases
 
-_PING_HEADERS = {4: 28, 6: 48}
 _PING_TRIES = 30
 """A lost ping and the pause after it take two seconds."""
 
@@ -125,17 +126,18 @@ def path_checks(transition: StepTransition) -> list[CommandBlock]:
     for members in _subnets(after):
         senders = list(members)[:1] if changes_switch else [node for node in members if node in changed_hosts]
         for sender in senders:
-            conditions: list[str] = []
+            pings: list[PingRequirement] = []
             for peer, address in members.items():
                 connection = Connection(sender=sender, receiver=peer, destination=address)
-                is_complete = bool(conditions) and not changes_switch
+                is_complete = bool(pings) and not changes_switch
                 if peer == sender or is_complete:
                     continue
                 mtu = _path_mtu(new_tracer, connection)
                 is_new_host = not {sender, peer} <= transition.before.powered_hosts.keys()
                 if mtu and (is_new_host or mtu > _path_mtu(old_tracer, connection)):
-                    conditions.append(_path_condition(address, mtu))
-            blocks.append(await_block([sender], conditions, _PING_TRIES))
+                    pings.append(PingRequirement(peer=peer, address=address, mtu=mtu))
+            block = await_block([sender], [_path_condition(ping) for ping in pings], _PING_TRIES)
+            blocks.append(replace(block, requirements=tuple(pings)))
     return blocks
 
 
@@ -162,12 +164,13 @@ def _path_mtu(tracer: Tracer, connection: Connection) -> int:
     return min(route.size for route in outcome.routes)
 
 
-def _path_condition(address: Address, mtu: int) -> str:
+def _path_condition(required: PingRequirement) -> str:
     """Return the condition that a peer answers. If a firewall drops all pings, an ARP reply counts."""
+    address = required.address
     ping = f"ping{'6' if address.version == 6 else ''} -c1 -W1"
     small_ping = f"{ping} {address} >/dev/null"
     is_neighbour = f"ip neigh show {address} | grep -q REACHABLE"
-    if mtu <= STANDARD_MTU:
+    if required.mtu <= STANDARD_MTU:
         return f"{small_ping} || {is_neighbour}"
-    large_ping = f"{ping} -M do -s {mtu - _PING_HEADERS[address.version]} {address} >/dev/null"
+    large_ping = f"{ping} -M do -s {required.payload} {address} >/dev/null"
     return f"{large_ping} || {{ ! {small_ping} && {is_neighbour}; }}"

@@ -214,7 +214,8 @@ def _joined_checks(blocks: Sequence[CommandBlock]) -> list[CommandBlock]:
         if joined and _are_for_same_shells(joined[-1], block):
             last = joined[-1]
             lines = (*last.lines, *block.lines)
-            joined[-1] = replace(last, lines=lines, notes=(*last.notes, *block.notes))
+            notes, requirements = (*last.notes, *block.notes), (*last.requirements, *block.requirements)
+            joined[-1] = replace(last, lines=lines, notes=notes, requirements=requirements)
         else:
             joined.append(block)
     return joined

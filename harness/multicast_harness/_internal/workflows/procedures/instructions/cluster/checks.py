@@ -23,6 +23,7 @@ from multicast_harness._internal.workflows.needs.state import (
 )
 from multicast_harness._internal.workflows.procedures.instructions import shell
 from multicast_harness._internal.workflows.procedures.instructions.model import ONLY_WAITS, CommandBlock
+from multicast_harness._internal.workflows.procedures.instructions.requirements import VotesRequirement
 from multicast_harness._internal.workflows.procedures.ordering.assessments import (
     assessment_of,
     is_link_need,
@@ -75,25 +76,50 @@ def health_blocks(
     """
     assessment = assessment_of(state)
     link_conditions = _link_conditions(assessment)
+    worst = _worst_membership(assessment, working)
     blocks = []
     for votes_condition, nodes in nodes_by_votes_condition(assessment, working).items():
         in_site_order = sorted(nodes, key=state.setting.nodes.index)
-        blocks.append(await_block(in_site_order, [votes_condition, *link_conditions], limit_s))
+        block = await_block(in_site_order, [votes_condition, *link_conditions], limit_s)
+        blocks.append(replace(block, requirements=(_required_votes(nodes, state, worst),)))
     return blocks
 
 
 def nodes_by_votes_condition(assessment: Assessment, working: frozenset[str]) -> dict[str, list[str]]:
     """Group the running nodes by the quorum and the votes that they must report."""
-    state, worst = assessment.state, assessment.membership
-    if working > worst.quorate:  # The lab has shown a better state than the model predicts.
-        pairs = list(combinations(working, 2))
-        worst = derive_membership(state, pairs, assessment.nodes_with_device(), previous=worst)
+    state, worst = assessment.state, _worst_membership(assessment, working)
     best = _membership_without_faults(_after_restarts(state))
     nodes_by_condition: dict[str, list[str]] = {}
     for node in worst.votes.counts:
         condition = _votes_condition(node, state.running[node], worst, best)
         nodes_by_condition.setdefault(condition, []).append(node)
     return nodes_by_condition
+
+
+def _worst_membership(assessment: Assessment, working: frozenset[str]) -> Membership:
+    """Return the predicted membership, unless a lab has shown a better one."""
+    predicted = assessment.membership
+    if not working > predicted.quorate:
+        return predicted
+    pairs = list(combinations(working, 2))
+    return derive_membership(assessment.state, pairs, assessment.nodes_with_device(), previous=predicted)
+
+
+def _required_votes(nodes: Sequence[str], state: SiteState, worst: Membership) -> VotesRequirement:
+    """Return the requirement of some nodes that have the same condition."""
+    node = nodes[0]
+    config = state.running[node]
+    members = next((partition for partition in worst.partitions if node in partition), (node,))
+    return VotesRequirement(
+        node_votes=sum(entry.votes for name, entry in cluster_nodes(config).items() if name in members),
+        total=worst.votes.counts[node][0],
+        needs_quorum=node in worst.quorate,
+        command=_status_command(config),
+    )
+
+
+def _status_command(config: ClusterConfig) -> str:
+    return "cman_tool status" if config.program is Program.CMAN else "corosync-quorumtool -s"
 
 
 def _after_restarts(state: SiteState) -> SiteState:
@@ -138,12 +164,11 @@ def _votes_condition(node: str, config: ClusterConfig, worst: Membership, best: 
 
     if is_cman:
         # The expected votes are left out, because cman counts them differently from votequorum.
-        command, report = "cman_tool status", f"Total votes: {total} .*Quorum: [0-9]* {answer}"
+        report = f"Total votes: {total} .*Quorum: [0-9]* {answer}"
     else:
-        command = "corosync-quorumtool -s"
         report = f"Quorate: {answer} .* Highest expected: {expected} Total votes: {total} "
     options = "-Eq" if "|" in report else "-q"
-    return f'{command} | xargs | grep {options} "{report}"'
+    return f'{_status_command(config)} | xargs | grep {options} "{report}"'
 
 
 def _any_of(values: Sequence[object]) -> str:

@@ -1,0 +1,187 @@
+"""The action, the written patch and the scenario's variant ``fix`` contain the same change."""
+
+import json
+import random
+import shutil
+from pathlib import Path
+
+import pytest
+from multicast_harness import diagnose_case, write_fix
+from multicast_harness._internal.ingest.load import load_site
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.reporting.case import LineKind
+from multicast_harness._internal.scenario.loader import load
+from multicast_harness._internal.site.changes import FilePatch, HostCommands, SiteChange, SwitchCommands
+from multicast_harness._internal.workflows.case.fix_variant import fixed_variant
+from multicast_harness._internal.workflows.case.forecast import (
+    SHORT_S,
+    import_site,
+    load_draft,
+    until,
+    without_guessed_snooping,
+)
+from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import read_snapshots
+from multicast_harness._internal.workflows.fix.search import is_healthy
+from multicast_harness._internal.workflows.planned.apply import apply_change
+from multicast_harness._internal.workflows.scenario_data import scenario_sections, variant_changes
+from multicast_harness._internal.workflows.trial import TimedBatch
+
+from support.sites.collected_sites import NODES, corosync_conf
+from support.sites.layouts import LAYOUTS
+from support.sites.symptom_sites import Evidence, Fault, write_case
+from tests.model.diagnosis.generated_sites import NODE_FAULTS, UPLINK_FAULTS, generate
+
+pytestmark = pytest.mark.slow
+
+AMPLE_S = 3600
+INTERFACES = "etc/network/interfaces"
+
+
+@pytest.fixture(autouse=True)
+def _in_temporary_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def diagnose():
+    return diagnose_case(["old"], lab=False, within_s=AMPLE_S)
+
+
+def write_files(files):
+    for name, text in files.items():
+        path = Path("old", name)
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+
+
+def settings(variant):
+    """Return the network and the traffic of a variant, without the references to input lines."""
+    sections = scenario_sections(variant)
+    text = json.dumps({key: sections[key] for key in ("network", "traffic")})
+    return json.loads(
+        text, object_pairs_hook=lambda pairs: {k: v for k, v in pairs if k not in {"line", "lines"}}
+    )
+
+
+def imported(site):
+    return settings(load_draft(without_guessed_snooping(import_site(site))))
+
+
+def variants(case):
+    """Return the variants of the scenario. Without a symptom, none is written, so they are derived here."""
+    if case.simulation.shows_symptom or case.simulation.filtered:
+        scenario = load(Path("case.scenario.yaml"), text=case.as_scenario())
+        return scenario.variant("fault"), scenario.variant("fix")
+    fault = case.simulation.forecast.variant
+    fix = fixed_variant(fault, case.fix, case.site)
+    assert is_healthy(build(until(fix, build(fix), SHORT_S)), TimedBatch(AMPLE_S, lambda _: None))
+    return fault, fix
+
+
+def assert_one_fix(case):
+    """Compare the outputs of a case, and return the change of its scenario."""
+    written = write_fix(case.change, "new")
+    _, new = read_snapshots(written.old, written.new)
+    fault, fix = variants(case)
+    change = variant_changes(settings(fault), settings(fix))
+    assert change
+    assert change == variant_changes(imported(load_site(["old"])), imported(new))
+
+    action = case.report.fix.text
+    assert action in case.report.summary.action or case.report.distinguish
+    edited = {edit.device for edit in case.change.edits if isinstance(edit, FilePatch | SwitchCommands)}
+    assert all(device in action for device in edited) or "all three nodes" in action
+    return change
+
+
+def first_site_with(fault):
+    seeds = random.Random(fault).sample(range(10_000), 500)
+    return next(site for site in map(generate, seeds) if site.fault == fault)
+
+
+@pytest.mark.parametrize("fault", dict.fromkeys(NODE_FAULTS + UPLINK_FAULTS))
+def test_generated_port_fault_has_one_fix(fault):
+    write_files({name: text for name, text in first_site_with(fault).files.items() if text})
+    change = assert_one_fix(diagnose())
+    assert "traffic" not in change
+
+
+@pytest.mark.parametrize(
+    "fault", [Fault("no-querier"), Fault("querier-in-other-vlan"), Fault("wrong-vlan", 2)], ids=str
+)
+def test_observed_switch_fault_has_one_fix(fault):
+    write_case(Path("old"), fault, Evidence(fault))
+    change = assert_one_fix(diagnose())
+    assert "sw1" in change["network"]["switches"]
+    assert "traffic" not in change
+
+
+def test_scenario_has_the_transport_that_the_patch_writes():
+    write_case(Path("old"), Fault("provider"), Evidence(Fault("provider"), has_omping=True))
+    case = diagnose()
+    (cluster,) = assert_one_fix(case)["traffic"].values()
+    (transport,) = (name for name in ("knet", "udpu") if f"transport: {name}" in cluster["config"])
+    assert transport in case.report.fix.text
+
+
+@pytest.mark.parametrize(
+    ("layout", "file", "right", "wrong"),
+    [
+        ("homelab-single-nic", f"pve1/{INTERFACES}", "44.11/24", "45.11/24"),
+        ("lacp-mikrotik", "crs.rsc", "vlan-ids=10\n", "vlan-ids=11\n"),
+    ],
+)
+def test_mistyped_layout_has_one_fix(layout, file, right, wrong):
+    shutil.copytree(LAYOUTS / layout, "old")
+    write_files({file: Path("old", file).read_text().replace(right, wrong)})
+    assert_one_fix(diagnose())
+
+
+def flat_routeros(options):
+    text = f"# 2026-01-05 10:00:00 by RouterOS 7.15.3\n/interface bridge\nadd {options} name=lan\n"
+    text += "/interface ethernet\n"
+    text += "".join(f'set [ find default-name=ether{number} ] comment="n{number} eth1"\n' for number in NODES)
+    text += "/interface bridge port\n"
+    text += "".join(f"add bridge=lan edge=yes interface=ether{number}\n" for number in NODES)
+    return text + "/ip address\nadd address=10.0.0.250/24 interface=lan\n/system identity\nset name=crs\n"
+
+
+@pytest.mark.parametrize(
+    ("timer", "restored"),
+    [("membership-interval=1m", "membership-interval=4m20s"), ("query-interval=10m", "query-interval=2m5s")],
+)
+def test_wrong_timer_of_a_switch_without_vlans_is_restored(timer, restored):
+    switch = flat_routeros(f"igmp-snooping=yes multicast-querier=yes {timer}")
+    write_files({"crs.rsc": switch, "corosync.conf": corosync_conf("udp")})
+    (edit,) = diagnose().change.edits
+    (command,) = edit.commands
+    assert restored in command
+    assert "lan" in command
+
+
+BRIDGED = """iface eno1 inet manual
+
+auto vmbr0
+iface vmbr0 inet static
+\taddress 10.0.0.1/24
+\tbridge-ports eno1
+"""
+
+
+@pytest.mark.parametrize("interfaces", [["eno1"], ["eno1", "vmbr0"], ["vmbr0", "eno1"]])
+def test_bridge_gets_an_explicit_mtu_together_with_its_port(interfaces):
+    write_files({f"n1/{INTERFACES}": BRIDGED, "corosync.conf": corosync_conf()})
+    commands = tuple(f"ip link set dev {name} mtu 9000" for name in interfaces)
+    proposed = SiteChange(edits=(HostCommands(device="n1", commands=commands),))
+    on_host, patch = apply_change(proposed, load_site(["old"])).edits
+    assert [line.strip() for hunk in patch.hunks for line in hunk.added] == ["mtu 9000"] * 2
+    assert all(word in on_host.summary for word in ("eno1", "vmbr0", "n1", "9000"))
+
+
+def test_confirming_commit_follows_its_checks():
+    shutil.copytree(LAYOUTS / "pve5-multicast", "old")
+    switch = Path("old/ex2200.conf")
+    switch.write_text(switch.read_text().replace("vlan.20 version 2", "vlan.20 disable"))
+    change, *checks, confirmation = diagnose().report.fix.outline
+    assert {line.kind for line in change.lines} == {LineKind.RUN}
+    assert {line.kind for check in checks for line in check.lines} == {LineKind.CHECK}
+    assert {line.kind for line in confirmation.lines} == {LineKind.NOTE, LineKind.SAVE}
