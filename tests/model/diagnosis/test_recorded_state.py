@@ -150,6 +150,14 @@ def test_fix_for_the_ring_must_not_harm_a_subnet_that_the_cluster_does_not_use(
     assert (effect.impairs_need, "link0" in effect.needs) == (impairs_need, not impairs_need)
 
 
+@pytest.mark.parametrize(
+    ("running_mtu", "unmet"), [(1500, []), (1400, ["link0"])], ids=["pending", "applied"]
+)
+def test_error_in_a_file_breaks_a_need_only_if_the_host_has_applied_it(tmp_path, running_mtu, unmet):
+    old = write_nodes(tmp_path, transport="udpu", n3=node(3, mtu=running_mtu, on_cluster=" mtu 1400\n"))
+    assert list(SiteNeeds(load_site([old])).unmet) == unmet
+
+
 # --- the start of a rehearsal -------------------------------------------------------------------------------
 
 

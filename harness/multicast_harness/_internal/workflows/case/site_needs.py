@@ -18,7 +18,7 @@ from multicast_harness._internal.workflows.needs.assessment import Assessment, N
 from multicast_harness._internal.workflows.needs.catalogue import QUORUM, SSH
 from multicast_harness._internal.workflows.needs.delivery import Health
 from multicast_harness._internal.workflows.needs.end_state.results import end_state_needs
-from multicast_harness._internal.workflows.needs.evidence import listing_of
+from multicast_harness._internal.workflows.needs.evidence import drifted_hosts, listing_of
 from multicast_harness._internal.workflows.needs.running_state import unusable_interfaces
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.needs.versions import resolve_versions
@@ -75,7 +75,12 @@ class SiteNeeds:
         self._unplugged = _unusual_cards(self.state, isolated)
         self._start = self._assess(self.state)
         self._needs = self._start.needs
-        self.unmet = _unmet(self._needs)
+        self._working: Collection[str] = ()
+        if self._unmet(self._needs) and drifted_hosts(self.site):
+            # An error in a file that the host has not applied is not a fault of the running cluster.
+            recorded = self._assess(resolve_versions((site, site)).states[0]).needs
+            self._working = [name for name, need in recorded.items() if need.health is Health.HEALTHY]
+        self.unmet = self._unmet(self._needs)
 
     def restored_needs(self, applied: SiteChange) -> NeedEffect:
         """Return the needs that an applied change makes healthy, completely or between some nodes."""
@@ -101,7 +106,7 @@ class SiteNeeds:
                 restored.add((name, None))
         return NeedEffect(
             restored=frozenset(restored),
-            unmet=tuple(_unmet(after).values()),
+            unmet=tuple(self._unmet(after).values()),
             detaches_access_list=_count_access_lists(state) < _count_access_lists(self.state),
         )
 
@@ -109,6 +114,11 @@ class SiteNeeds:
         """Return the original results of the diagnosed needs that a change restores, at least in part."""
         names = {name for name, _ in effect.diagnosed}
         return [need for name, need in self.unmet.items() if name in names]
+
+    def _unmet(self, needs: Mapping[str, NeedResult]) -> dict[str, NeedResult]:
+        ignored = _NOT_DIAGNOSED.union(self._working)
+        failing = {name: need for name, need in needs.items() if need.health is not Health.HEALTHY}
+        return {name: need for name, need in failing.items() if name not in ignored}
 
     def _assess(self, state: SiteState) -> Assessment:
         if self._listed is not None:
@@ -132,11 +142,6 @@ def _impairs_addresses(start: Assessment, end: Assessment) -> bool:
         if is_broken and need.is_worse_than(before.get(name)) and name not in end.state.setting.ignored:
             return True
     return False
-
-
-def _unmet(needs: Mapping[str, NeedResult]) -> dict[str, NeedResult]:
-    failing = {name: need for name, need in needs.items() if need.health is not Health.HEALTHY}
-    return {name: need for name, need in failing.items() if name not in _NOT_DIAGNOSED}
 
 
 def _count_access_lists(state: SiteState) -> int:

@@ -95,9 +95,12 @@ def has_settled_hooks(host: str, site: Site) -> bool:
     """
     if not any(is_same_host(member.host, host, site) for member in applied_network_files(site.inputs)):
         return False
-    evidence = read_evidence(site)
-    assert evidence is not None, "the site has an archive"
-    for deviation in evidence.facts.derived(deviations):
-        if not deviation.adapter and is_same_host(deviation.host.name, host, site):
-            return False
-    return True
+    return not any(is_same_host(drifted, host, site) for drifted in drifted_hosts(site))
+
+
+def drifted_hosts(site: Site) -> set[str]:
+    """Return the collected hosts whose running state differs from their files, apart from missing cards."""
+    evidence = read_evidence(site) if site.inputs.snapshots else None
+    if evidence is None:
+        return set()
+    return {deviation.host.name for deviation in evidence.facts.derived(deviations) if not deviation.adapter}

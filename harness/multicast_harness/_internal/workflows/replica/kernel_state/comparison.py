@@ -112,7 +112,7 @@ class PeerHost:
                     )
 
     def _pair_remaining(self) -> None:
-        """Pair an interface that has lost its address or its master, if there is only one possibility."""
+        """Pair the interfaces that have lost their address or master, if there is only one possibility."""
         unpaired = [link for link in self._own.links.values() if link.name not in self.links]
         wanted = [link for link in self.host.cluster_links.values() if link.name not in self.own_names]
         for peer_link in wanted:
@@ -120,8 +120,9 @@ class PeerHost:
             # A spare adapter is down, whereas one that was in use stays up.
             candidates = [link for link in free if link.is_up] or free
             rivals = [link for link in wanted if link.kind == peer_link.kind]
-            if len(candidates) == len(rivals) == 1:
-                self._pair(candidates[0], peer_link)
+            are_interchangeable = all(link.master and link.master == peer_link.master for link in rivals)
+            if len(candidates) == len(rivals) and (len(rivals) == 1 or are_interchangeable):
+                self._pair_all(candidates, rivals)
 
     def _pair_by_subnet(
         self,
