@@ -12,7 +12,8 @@ from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.scenario.loader import load
 from multicast_harness._internal.verdict import Claim, Context, can_hide_failure
 from multicast_harness._internal.workflows.audit.failures import Inventory, pairs_of
-from multicast_harness._internal.workflows.audit.model import AuditStatus, Severity
+from multicast_harness._internal.workflows.audit.model import AuditStatus, Impact, RemedyKind, Severity, Trial
+from multicast_harness._internal.workflows.audit.remedies import Adviser
 from multicast_harness._internal.workflows.audit.run import audit
 from multicast_harness._internal.workflows.audit.site import read_site
 
@@ -164,6 +165,18 @@ def test_a_lost_querier_is_observed_until_the_memberships_expire():
     assert found["querier-sw1"].trials[0].impact.began_s > 120
     assert found["querier-sw1"].remedy.is_simulated
     assert found["switch-sw1"].severity is Severity.SPLIT_BRAIN
+
+
+def test_switch_that_loses_its_link_to_the_querier_can_take_over():
+    network = """switches: {sw1: {profile: class-c, querier: on}, sw2: {profile: class-c}}, links: chain,
+      nodes: {n: {count: 2, on: sw2}}"""
+    audited = read_site(site(network, "transport: udp, two_node: true"))
+    inventory = Inventory(audited)
+    cuts = [failure for failure in inventory.failures() if set(failure.devices) == {"sw1", "sw2"}]
+    trial = Trial(failure=cuts[0], impact=Impact(survivors=("n1", "n2"), began_s=260))
+    candidates = Adviser(audited, inventory).candidates(trial)
+    (querier,) = (candidate for candidate in candidates if candidate.kind is RemedyKind.QUERIER)
+    assert querier.edits == ((("network", "switches", "sw2", "querier"), True),)
 
 
 def test_a_multicast_cluster_fails_just_after_a_periodic_query_was_answered():

@@ -1,6 +1,5 @@
 """The action, the written patch and the scenario's variant ``fix`` contain the same change."""
 
-import json
 import random
 import shutil
 from pathlib import Path
@@ -26,9 +25,9 @@ from multicast_harness._internal.workflows.planned.apply import apply_change
 from multicast_harness._internal.workflows.scenario_data import scenario_sections, variant_changes
 from multicast_harness._internal.workflows.trial import TimedBatch
 
-from support.sites.collected_sites import NODES, corosync_conf
+from support.sites.collected_sites import NODES, corosync_conf, write_site
 from support.sites.layouts import LAYOUTS
-from support.sites.symptom_sites import Evidence, Fault, write_case
+from support.sites.symptom_sites import Evidence, Fault, switch_file, write_case
 from tests.model.diagnosis.generated_sites import NODE_FAULTS, UPLINK_FAULTS, generate
 
 pytestmark = pytest.mark.slow
@@ -53,13 +52,16 @@ def write_files(files):
         path.write_text(text)
 
 
+def without_lines(data):
+    if isinstance(data, dict):
+        return {key: without_lines(value) for key, value in data.items() if key not in {"line", "lines"}}
+    return [without_lines(item) for item in data] if isinstance(data, list) else data
+
+
 def settings(variant):
     """Return the network and the traffic of a variant, without the references to input lines."""
     sections = scenario_sections(variant)
-    text = json.dumps({key: sections[key] for key in ("network", "traffic")})
-    return json.loads(
-        text, object_pairs_hook=lambda pairs: {k: v for k, v in pairs if k not in {"line", "lines"}}
-    )
+    return without_lines({key: sections[key] for key in ("network", "traffic")})
 
 
 def imported(site):
@@ -123,17 +125,17 @@ def test_scenario_has_the_transport_that_the_patch_writes():
     assert transport in case.report.fix.text
 
 
-@pytest.mark.parametrize(
-    ("layout", "file", "right", "wrong"),
-    [
-        ("homelab-single-nic", f"pve1/{INTERFACES}", "44.11/24", "45.11/24"),
-        ("lacp-mikrotik", "crs.rsc", "vlan-ids=10\n", "vlan-ids=11\n"),
-    ],
-)
-def test_mistyped_layout_has_one_fix(layout, file, right, wrong):
-    shutil.copytree(LAYOUTS / layout, "old")
-    write_files({file: Path("old", file).read_text().replace(right, wrong)})
-    assert_one_fix(diagnose())
+def test_faults_on_a_switch_and_in_a_firewall_have_one_fix():
+    rules = "*filter\n:INPUT ACCEPT [0:0]\n-A INPUT -p udp --dport 5405 -j DROP\nCOMMIT\n"
+    firewall = {"iptables-save -c": rules, "/etc/iptables/rules.v4": rules}
+    write_site(Path("old"), partitions=[(1,), (2,), (3,)], overrides={3: firewall})
+    write_files({"sw1.cfg": switch_file(Fault("wrong-vlan", 2))})
+    case = diagnose()
+    assert case.simulation.shows_symptom
+    network = assert_one_fix(case)["network"]
+    assert "sw1" in network["switches"]
+    assert "firewall" in network["nodes"]["n3"]
+    assert not case.report.fix.remaining
 
 
 def flat_routeros(options):

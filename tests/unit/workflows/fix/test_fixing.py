@@ -201,3 +201,24 @@ def test_group_change_is_offered_for_clusters_sharing_a_group(written):
     (variant,) = load(written(("totem: {group: 239.192.3.20}", second))).variants
     offered = [move.text for move in candidate_changes(variant, build(variant))]
     assert "change the multicast group of other to 239.192.77.2" in offered
+
+
+ROUTED = """\
+    scenario: a stream that does not cross a router
+    source: made up
+    duration: 15s
+    network:
+      switches: {near: {profile: class-d}, far: {profile: class-d}}
+      routers: {gw: {nics: {eth0: {on: near}, eth1: {on: far}}, routes: on}}
+      nodes: {source: {on: near}, sink: {on: far}}
+    traffic:
+      video: {group: 239.192.3.3, senders: source, receivers: sink}
+    expect: [{deliver: video, result: all}]
+    """
+
+
+def test_ttl_of_a_stream_is_raised_to_cross_a_router(tmp_path):
+    path = tmp_path / "x.scenario.yaml"
+    path.write_text(textwrap.dedent(ROUTED), encoding="utf-8")
+    (move,) = found(path).fixes[0].moves
+    assert move.changes == ((("traffic", "video", "ttl"), "2"),)

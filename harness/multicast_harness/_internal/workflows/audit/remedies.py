@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from ipaddress import IPv4Network
-from itertools import count, islice
+from itertools import count
 
 from multicast_harness._internal.analysis.verdicts import phrases
 from multicast_harness._internal.plan.resolve.device_names import chassis_of
@@ -104,7 +104,8 @@ class Adviser:
             and switch.chassis not in failed
             and all(config.querier is None for _, config in switch.behaviour.items())
         )
-        for switch in islice(idle, _MAX_QUERIERS):
+        by_distance = sorted(idle, key=lambda switch: switch.chassis in trial.failure.devices)
+        for switch in by_distance[:_MAX_QUERIERS]:
             entry = entries[switch.chassis]
             vlan = () if switch.vlan is None or switch.querier_group else ("vlans", str(switch.vlan))
             where = entry if entry == switch.chassis else f"all of the switches {entry}"

@@ -1,0 +1,23 @@
+"""The fix of a past incident is the smallest remedy, and its scenario contains the written change."""
+
+import multicast_harness as mcast
+import pytest
+from multicast_harness._internal.site.changes import FilePatch
+
+from support.sites.past_incidents import passing_variants, pause, write_site
+
+pytestmark = pytest.mark.slow
+
+
+def test_pause_is_replayed_although_the_resumed_node_has_logged_a_loss_of_quorum(tmp_path):
+    message = "[QUORUM] This node is within the non-primary component and will NOT provide any services."
+    entries = [*pause(0, 14, logged_s=14, leaves=True), ("app2", 14, f"corosync[9]:   {message}")]
+    case = mcast.diagnose_case(write_site(tmp_path / "site", entries), lab=False)
+    assert case.report.incident.status == "predicted"
+
+    variants = passing_variants(case, tmp_path)
+    (patch,) = (edit for edit in case.change.edits if isinstance(edit, FilePatch))
+    (token,) = (line.strip() for hunk in patch.hunks for line in hunk.added if "token:" in line)
+    (cluster,) = variants["fix"]["traffic"].values()
+    assert token in cluster["config"]
+    assert token.split()[-1] in case.report.summary.action
