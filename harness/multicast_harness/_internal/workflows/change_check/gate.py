@@ -53,7 +53,7 @@ from multicast_harness._internal.workflows.change_check.network_assumptions impo
 )
 from multicast_harness._internal.workflows.change_check.network_models import SimulatedNetwork
 from multicast_harness._internal.workflows.change_check.networks import Networks
-from multicast_harness._internal.workflows.change_check.pairing import pair_devices
+from multicast_harness._internal.workflows.change_check.pairing import pair_devices, with_current_cards
 from multicast_harness._internal.workflows.change_check.rejections import (
     Rejection,
     cluster_rejections,
@@ -548,7 +548,7 @@ class ChangeCheck:
         )
         nodes = inventory.node_addresses if self._today.cluster else None
         hosts = self._pairing.host_versions()
-        for old_rules, new_rules in self._pairing.firewalls:
+        for old_rules, new_rules in with_current_cards(self._pairing, self._before):
             files = {rules.source for rules in new_rules}
             is_simulated = has_workload and are_fully_modelled(files, self._networks.planned_cluster)
             yield from firewall_findings(

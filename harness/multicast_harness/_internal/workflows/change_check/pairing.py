@@ -7,19 +7,22 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.evidence import HostRules
 from multicast_harness._internal.ingest.file_parser import FileStatus, InputFile
+from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.workflows.change_check.line_diff import (
     SettingChange,
     Unverified,
     changed_settings,
 )
+from multicast_harness._internal.workflows.needs.card_names import with_card_names
+from multicast_harness._internal.workflows.needs.evidence import current_card_names
 
 
 @dataclass(frozen=True)
@@ -108,6 +111,20 @@ def pair_devices(old: Sequence[InputFile], new: Sequence[InputFile]) -> Pairing:
         elif after is not None:
             _add_new_file(pairing, after)
     return pairing
+
+
+def with_current_cards(pairing: Pairing, old: Site) -> Iterator[tuple[list[HostRules], list[HostRules]]]:
+    """Yield both versions of each firewall with the names that the renamed cards have now.
+
+    A rule for a name that no longer exists matches no packet, so replacing that name loses no traffic.
+    """
+
+    def updated(rules: HostRules) -> HostRules:
+        names = current_card_names(rules.host, old)
+        return replace(rules, lines=tuple(with_card_names(line, names) for line in rules.lines))
+
+    for old_rules, new_rules in pairing.firewalls:
+        yield list(map(updated, old_rules)), list(map(updated, new_rules))
 
 
 def _add_new_file(pairing: Pairing, file: InputFile) -> None:

@@ -14,7 +14,6 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.draft.evidence import HostRules
 from multicast_harness._internal.ingest.draft.firewall.rule_texts import UNSUPPORTED_RULE, listing_of
 from multicast_harness._internal.ingest.draft.progress import quote
-from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.net.protocols.firewall.conditions import (
     AnyOf,
     Condition,
@@ -49,8 +48,6 @@ from multicast_harness._internal.workflows.change_check.switches.service_ports i
     CLUSTER_TCP_PORTS,
     CLUSTER_UDP_PORTS,
 )
-from multicast_harness._internal.workflows.needs.card_names import with_card_names
-from multicast_harness._internal.workflows.needs.evidence import current_card_names
 
 _Finding = ConnectivityLoss | Unverified | Assumption
 _LineKey = tuple[Hashable, str, str]
@@ -198,15 +195,6 @@ def firewall_findings(
         host = first_listing.host or PurePath(first_listing.source).name
         reason = f"the firewall of {host} no longer accepts {example}"
         yield ConnectivityLoss(device=host, port="firewall", reason=reason, responsible=tuple(culprits))
-
-
-def with_current_cards(listings: Sequence[HostRules], old: Site) -> list[HostRules]:
-    """Return some rules with the current names of the renamed cards, so that a new name is no change."""
-    updated = []
-    for rules in listings:
-        names = current_card_names(rules.host, old)
-        updated.append(replace(rules, lines=tuple(with_card_names(line, names) for line in rules.lines)))
-    return updated
 
 
 def _harmful_lines(
