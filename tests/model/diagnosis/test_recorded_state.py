@@ -130,6 +130,7 @@ def test_renamed_card_is_replaced_in_the_network_and_firewall_files_of_its_node(
 def test_card_without_evidence_gets_neither_a_patch_nor_a_replica(tmp_path):
     case = diagnose_case([write_nodes(tmp_path, N3_ALONE, n3=node(3, cluster_card="enp5s0"))])
     assert "adapter-renamed" not in [cause.key for cause in case.report.causes]
+    assert all(name in case.report.summary.action for name in ("eno3", "enp5s0"))
     assert case.replication.investigation is None
     assert case.change is None or case.change.obstacles
 

@@ -22,6 +22,7 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import ClusterLink,
 from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names
 from multicast_harness._internal.diagnostics.diagnosis.graded_findings import Graded, by_health, shell
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
+from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.configured_state import missing_adapters
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import (
     ClusterPath,
     ClusterStatus,
@@ -74,6 +75,11 @@ def find_missing_addresses(case: FactIndex) -> Iterator[Graded]:
                 ip_interface(own).ip == path.address for own in profile.addresses
             ):
                 finding = _with_dhcp_timeout(finding, profile, host.label)
+        for missing in case.derived(missing_adapters):
+            addresses = [ip_interface(own).ip for own in missing.configured.addresses]
+            if missing.host is host and path.address in addresses:
+                # The address cannot be assigned until the adapter has been identified.
+                finding = replace(finding, remedy=missing.finding.remedy, commands=(), undo=())
         yield Weight.PROVES if is_stopped(host) else by_health(path.health, unknown=unknown), finding
 
 
