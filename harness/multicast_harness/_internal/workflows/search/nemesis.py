@@ -358,6 +358,7 @@ def _failed_trial(
         schedule=schedule,
         failures=((type(error).__name__, locations, exits),),
         report="\n".join((*stack, message, "", lab.describe())),
+        violation=message.partition("\n")[0],
         folder=lab.folder,
         assumptions=lab.assumptions,
     )

@@ -151,6 +151,8 @@ class SearchResult:
     def text(self, *, all_assumptions: bool = False) -> str:
         """Return the report."""
         heading = f"{self.exit_code.name} {self.name} ({self.backend}, seed {self.seed})"
+        if self.failure is not None and self.failure.violation:
+            heading += f": {self.failure.violation}"  # A page and pytest's summary show only this line.
         body = self._failure_lines(self.failure) if self.failure else self._coverage_lines()
         assumptions = block(self.assumptions, show_all=all_assumptions)
         return "\n".join((heading, *body, *self._unevaluated_lines(), *assumptions))

@@ -49,6 +49,8 @@ class Trial:
     is_skipped: bool = False
     """Whether the schedule did not run, because it conflicts with the scenario."""
     report: str = ""
+    violation: str = ""
+    """The first line of the message with which an invariant failed."""
     folder: Path | None = None
     """The run folder of a failure in a lab."""
     assumptions: tuple[Assumption, ...] = ()
