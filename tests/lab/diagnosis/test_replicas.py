@@ -48,7 +48,7 @@ def dropping_at_ingress(match):
 
 
 CASES = {
-    "corosync-whole": {"n2": dropping_at_ingress("tcp dport 23")},
+    "corosync-whole": {"n2": dropping_at_ingress("ip ttl 7")},
     "corosync-whole-blocked": {"n2": dropping_at_ingress("udp dport 5405")},
     "corosync-whole-limited": {"n2": dropping_at_ingress("limit rate over 5000/second")},
     "corosync-rule": {

@@ -46,7 +46,7 @@ def observed_faults(material: Material, *, size: int, imported: Collection[LineK
     gaps: list[Gap] = []
     for reading in material.readings:
         if reading.sections:  # The loader reports an unrecognised file as a whole.
-            gaps += (gap for gap in reading.gaps if gap.kind is GapKind.UNEXPLAINED)
+            gaps += (gap for gap in reading.gaps if gap.kind in {GapKind.UNEXPLAINED, GapKind.IF_MATCHED})
         for section in reading.sections:
             lines = {(reading.source, number) for number in range(section.first, section.last + 1)}
             is_log = any(isinstance(fact, NodeLog) for fact in section.facts)

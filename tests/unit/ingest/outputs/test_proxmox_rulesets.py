@@ -52,7 +52,7 @@ def test_bridge_rules_are_reported_unless_only_guests_reach_them(port, is_report
     guests = table("iifname vmap @ports", f'"{port}" : goto closed', "bridge proxmox-firewall-guests")
     parsed = read(table("iifname vmap @ports") + guests)
     assert not parsed.unknown
-    assert any(gap.kind is GapKind.UNEXPLAINED for gap in parsed.gaps) is is_reported
+    assert any(gap.kind is GapKind.IF_MATCHED for gap in parsed.gaps) is is_reported
 
 
 def test_a_padded_rule_with_counters_is_cited_by_its_line():

@@ -138,6 +138,7 @@ DEFINITIONS = (
     pacemaker.PACEMAKER_NO_DC,
     pacemaker.PACEMAKER_STANDBY,
     pacemaker.PACEMAKER_RESOURCE,
+    pacemaker.SBD_DISTRUSTS_QDEVICE,
     vrrp.VRRP_CHECK_FAILED,
     vrrp.VRRP_INTERFACE_FAILED,
     vrrp.VRRP_SEND_FAILED,

@@ -42,6 +42,10 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     TotemLogged,
     TotemSettings,
 )
+from multicast_harness._internal.diagnostics.diagnosis.incidents.current_state import (
+    lacks_nodes,
+    latest_status,
+)
 from multicast_harness._internal.diagnostics.diagnosis.incidents.inputs import find_timeline
 from multicast_harness._internal.diagnostics.diagnosis.incidents.types import Timeline
 from multicast_harness._internal.diagnostics.diagnosis.internal_bridges import without_internal_queriers
@@ -228,7 +232,9 @@ class FactIndex:
         """Whether status output shows a complete cluster or working links, and nothing shows a symptom."""
         has_members = any((view.count or 0) > 1 for view in self.all(ClusterSeen))
         has_links = bool(self.all(ClusterLink)) and self.traffic.transport == "knet"
-        return (has_members or has_links) and not self.has_symptoms
+        # A partition with quorum has no symptom of its own, and an isolated node can report a stale view.
+        is_split = any(lacks_nodes(view, self.traffic) for view in latest_status(self.facts))
+        return (has_members or has_links) and not self.has_symptoms and not is_split
 
     @property
     def loss_free_pairs(self) -> tuple[ProbePair, ...]:

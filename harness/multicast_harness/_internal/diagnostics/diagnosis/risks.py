@@ -115,7 +115,7 @@ def _why_outlived(cause: Cause, case: FactIndex) -> str:
     has_querier = bool(case.queriers) or any(switch.querier for switch in case.snooping_switches)
     if cause.key not in EXPIRY_CAUSES or (cause.key in _IGMP_FILTERS and has_querier):
         return ""
-    period_s = case.derived(_proven_multicast_period_s)
+    period_s = case.derived(proven_multicast_period_s)
     if period_s is None and cause.key == _ZERO_SOURCE and (probe := find_long_loss_free_run(case)):
         return f"{probe.text} (these switches evidently accept such queries)"
     if period_s is None:
@@ -143,7 +143,7 @@ def _why_unused(cause: Cause, case: FactIndex) -> str:
     return "larger packets reach every peer, so corosync does not use this member of the bond at present"
 
 
-def _proven_multicast_period_s(case: FactIndex) -> float | None:
+def proven_multicast_period_s(case: FactIndex) -> float | None:
     """Return for how long a multicast ring has been complete, if that proves that its memberships last.
 
     Return None otherwise. A ring proves nothing about the groups of other applications.

@@ -8,6 +8,7 @@ from dataclasses import replace
 from ipaddress import IPv4Interface
 from itertools import islice
 
+from multicast_harness._internal.assumptions import AssumptionTopic
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.ports import PortTable
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.switch_state import LastConfigured
 from multicast_harness._internal.diagnostics.diagnosis.facts import (
@@ -16,9 +17,17 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     Place,
     Snooping,
 )
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
+from multicast_harness._internal.diagnostics.diagnosis.review.gaps import (
+    Gap,
+    GapKind,
+    Selection,
+    SwitchSetting,
+)
 from multicast_harness._internal.diagnostics.diagnosis.topics.ports.restrictions import port_facts
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
+from multicast_harness._internal.ingest.configs.base.line_rules import Selector
+from multicast_harness._internal.ingest.configs.base.line_scope import line_scope
+from multicast_harness._internal.ingest.configs.base.setting_effects.filters import RATE_LIMIT
 from multicast_harness._internal.ingest.configs.host_facts import cluster_facts, host_facts
 from multicast_harness._internal.ingest.configs.linux.decisions import UNKNOWN_ZONE
 from multicast_harness._internal.ingest.configs.linux.ifupdown import INCLUDES_FILES, INCLUDES_STOCK_FOLDER
@@ -43,6 +52,13 @@ _CONDITIONAL_GAPS = {
     INCLUDES_STOCK_FOLDER: GapKind.IF_STATE_UNKNOWN,
     UNKNOWN_ZONE: GapKind.IF_ZONES_UNKNOWN,
 }
+_SELECTIONS = {
+    Selector.SENDER: Selection.SENDER,
+    Selector.UNTAGGED: Selection.SENDER,
+    Selector.FRAME: Selection.SIZE,
+    Selector.MULTICAST: Selection.MULTICAST,
+}
+_NAMES_MULTICAST = re.compile(r"(?i)m(?:ulti)?cast|snoop|flood|\b(?:mld|pim|mvr|mrouter)")
 _UNUSED = re.compile(r"\b(?:spare|unused|free|not (?:in use|used)|disabled|reserved|parked)", re.IGNORECASE)
 """Matches a port description that marks the switch port as unused, such as "spare"."""
 JUNOS_FRAGMENT = "show protocols igmp-snooping (Junos)"
@@ -107,7 +123,8 @@ def merge_configurations(
                 # A note may quote a value from its line.
                 reason = note if note and redact_lines([line.text]) == [line.text] else NOT_UNDERSTOOD
                 kind = _CONDITIONAL_GAPS.get(note, GapKind.NOT_UNDERSTOOD)
-                gaps.append(Gap(kind=kind, reason=reason, at=at))
+                setting = _switch_setting(configuration, parsed) if configuration.platform.profile else None
+                gaps.append(Gap(kind=kind, reason=reason, at=at, setting=setting))
         gaps += _shut_interfaces(configuration, lines)
         gaps += _unchecked(configuration, Place(source=reading.source, line=section.first))
     kept = [gap for gap in reading.gaps if gap.at is None or gap.at.line not in settled]
@@ -122,6 +139,23 @@ def merge_configurations(
 def spanned_line_numbers(sections: Iterable[Section]) -> set[int]:
     """Return the numbers of all lines in some sections."""
     return {number for section in sections for number in range(section.first, section.last + 1)}
+
+
+def _switch_setting(found: Configuration, line: Line) -> SwitchSetting | None:
+    """Return the reach of an unevaluated line, or None if the line was not read as a setting."""
+    scope = line_scope(found.device, found.ledger, line)
+    clauses = found.ledger.clauses(line)
+    if not clauses:
+        return None
+    is_control = found.ledger.topic(line) is AssumptionTopic.MULTICAST_CONTROL
+    selection = Selection.UNKNOWN
+    if scope.rule is RATE_LIMIT:
+        selection = Selection.LOAD
+    elif scope.rule is not None and scope.rule.selector in _SELECTIONS:
+        selection = _SELECTIONS[scope.rule.selector]
+    elif is_control or any(_NAMES_MULTICAST.search(str(clause)) for clause in clauses):
+        selection = Selection.MULTICAST
+    return SwitchSetting(switch=found.device.host, subjects=scope.subjects, selection=selection)
 
 
 def _is_display_command(line: Line) -> bool:

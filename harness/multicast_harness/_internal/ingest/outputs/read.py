@@ -151,6 +151,7 @@ The pattern covers the routing engine and edit level markers of Junos, table leg
 ``mcast listen``, and the first line of the default corosync.conf.
 """
 _SWITCH_OUTPUT = ("show ", "display ", "mctl ", "ovs-appctl ", "/interface ")
+_TYPED_RULES = "typed iptables commands"
 _MAX_JSON_ATTEMPTS = 50
 """The maximum number of failed attempts to parse JSON in one input. After that, JSON is no longer tried."""
 _MAX_LINE_LENGTH = 4000
@@ -213,7 +214,10 @@ def read(
     gaps += (*unknown_gaps(unknown, source, incidental), *silent_commands(lines, source, command))
     reading = ParsedOutput(source=source, sections=tuple(sections), unknown=tuple(unknown), gaps=tuple(gaps))
     reading = embedded_configs.with_configurations(reading, lines, unparsed, parse)
-    reading = reading if command else _with_log_fragments(reading, parts)
+    if not command:
+        reading = _with_log_fragments(reading, parts)
+        typed = (_section(_TYPED_RULES, sheet) for sheet in firewalls.read_typed_rules(lines, source, host))
+        reading = replace(reading, sections=(*reading.sections, *typed))
     gaps = [*mark_uneventful(reading, lines), *cut_outputs(lines, source, pager_lines(text))]
     reading = replace(reading, gaps=tuple(gaps))
     reading = replace(reading, log_contexts=corosync.read_contexts(reading, lines, host))

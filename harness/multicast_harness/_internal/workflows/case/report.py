@@ -71,13 +71,12 @@ def build_report(
     quoter = _Quoter(reading.material, evidence)
     events = list(_events(timeline))
     coinciding = dict(_coinciding(reading))
-    has_errors = any(severity >= Severity.WARNING for severity in coinciding.values())
     step, faults = reading.assessment.next_step, reading.faults
     hosts = [snapshot.host for snapshot in reading.material.inputs.snapshots]
     return CaseReport(
         title=f"Diagnosis of the cluster of {len(hosts)} nodes" if len(hosts) > 1 else "Diagnosis",
         exit_code=reading.exit_code,
-        summary=summarize(reading, timeline, observed, fix, quotes_errors=has_errors),
+        summary=summarize(reading, timeline, observed, fix, coinciding),
         reproduction=reproduction,
         traffic=reading.assessment.traffic.describe(),
         causes=tuple(_cause(cause, quoter) for cause in faults),

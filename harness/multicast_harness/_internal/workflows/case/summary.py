@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
 from dataclasses import replace
 
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause, Level
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import KnetLink
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.log_context import Severity
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import EventKind, LogEvent
 from multicast_harness._internal.diagnostics.diagnosis.facts import ClusterLink, ClusterSeen, TotemLogged
 from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
@@ -15,7 +17,7 @@ from multicast_harness._internal.diagnostics.diagnosis.ranking import cited_fact
 from multicast_harness._internal.diagnostics.diagnosis.topics.pacemaker.resource_findings import states_reason
 from multicast_harness._internal.diagnostics.diagnosis.topics.simulation import ModelFinding
 from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.reporting.case import CaseFix
+from multicast_harness._internal.reporting.case import CaseFix, CoincidingEvent
 from multicast_harness._internal.reporting.summary import Summary
 from multicast_harness._internal.workflows.case.reading import Reading
 from multicast_harness._internal.workflows.health.symptom import Symptom
@@ -39,6 +41,8 @@ _SERVICE_IMPACTS = {
     "vrrp-router-down": "A VRRP router is out of service, so it cannot take over a virtual address.",
 }
 """The impact of the faults that leave corosync's membership intact, starting with the most serious."""
+_MAX_LEAD_S = 30.0
+"""The time before the onset within which an error is worth quoting in the summary."""
 _COLLECT = "`mcast collect` on all nodes"
 _BEFORE_CHANGES = "Before you change anything, "
 _READ_QUOTES = "First check the errors under the coinciding events; if they do not explain the failure, "
@@ -47,13 +51,16 @@ _PLACEHOLDER = re.compile(r"\b(?:NODE|INTERFACE|ADDRESS)\b")
 
 
 def summarize(
-    reading: Reading, timeline: Timeline, observed: Symptom, fix: CaseFix | None, *, quotes_errors: bool
+    reading: Reading,
+    timeline: Timeline,
+    observed: Symptom,
+    fix: CaseFix | None,
+    coinciding: Mapping[CoincidingEvent, Severity],
 ) -> Summary:
-    """Return the summary of a case.
-
-    ``quotes_errors`` is true if the coinciding events of the report include a warning or an error.
-    """
+    """Return the summary of a case. ``coinciding`` holds the unusual log lines that the report quotes."""
     summary = _summarize(reading, timeline, observed, fix)
+    summary = replace(summary, cause=summary.cause + _absent_nodes(reading, observed, summary.cause))
+    quotes_errors = any(severity >= Severity.WARNING for severity in coinciding.values())
     is_known = any(
         cause.kind.level is Level.CAUSE or states_reason(cause) for cause in reading.assessment.faults
     )
@@ -61,7 +68,39 @@ def summarize(
         return summary
     # No rule knows the cause, but the program that failed often states it.
     otherwise = summary.action.removeprefix(_BEFORE_CHANGES).removeprefix("To fix it, ")
-    return replace(summary, action=f"{_READ_QUOTES}{otherwise[:1].lower()}{otherwise[1:]}")
+    return replace(
+        summary,
+        cause=summary.cause + _preceding_error(coinciding),
+        action=f"{_READ_QUOTES}{otherwise[:1].lower()}{otherwise[1:]}",
+    )
+
+
+def _preceding_error(coinciding: Mapping[CoincidingEvent, Severity]) -> str:
+    """Return a sentence that quotes the first error shortly before the onset, or an empty string."""
+    for event, severity in coinciding.items():
+        if severity is Severity.ERROR and 0 < (event.before_onset_s or 0) <= _MAX_LEAD_S:
+            return f" This error was logged {event.timing}: `{event.text}`."
+    return ""
+
+
+def _absent_nodes(reading: Reading, observed: Symptom, cause: str) -> str:
+    """Return a sentence about the nodes that are gone and that the cause omits, or an empty string."""
+    traffic, views = reading.assessment.traffic, observed.views.values()
+    collected = {traffic.name_of(snapshot.host) for snapshot in reading.material.inputs.snapshots}
+    # A single node cannot tell whether its peers are gone or whether it is cut off itself.
+    if len(collected) < 2 or not views or observed.is_past or not all(view.members for view in views):
+        return ""
+    present = collected.union(*(view.members or () for view in views))
+    names = [traffic.name_of(node.nodeid or node.name) for node in traffic.nodes]
+    absent = [name for name in names if name not in present and not _mentions(cause, name)]
+    if not absent:
+        return ""
+    verbs = "is in no membership and has" if len(absent) == 1 else "are in no membership and have"
+    return f" Also, {join_names(absent)} {verbs} no archive."
+
+
+def _mentions(text: str, name: str) -> bool:
+    return re.search(rf"(?<!\w){re.escape(name)}(?!\w)", text) is not None
 
 
 def _summarize(reading: Reading, timeline: Timeline, observed: Symptom, fix: CaseFix | None) -> Summary:
@@ -202,8 +241,9 @@ def _state(observed: Symptom) -> str:
 def _cause(reading: Reading) -> str:
     probable, alternatives = reading.assessment.faults, reading.assessment.alternatives
     if probable:
-        count = "one further fault was" if len(probable) == 2 else f"{len(probable) - 1} further faults were"
-        more = f"; {count} found" if len(probable) > 1 else ""
+        more = f"; in addition, {_located(probable[1])}" if len(probable) > 1 else ""
+        if further := len(probable[2:]):
+            more += f"; {'one further fault was' if further == 1 else f'{further} further faults were'} found"
         if predicted := [_located(cause) for cause in reading.faults if _is_only_predicted(cause)]:
             more += f"; the model also predicts that {join_names(predicted)}"
         if probable[0].kind.level is Level.CAUSE:
@@ -228,7 +268,7 @@ def _is_only_predicted(cause: Cause) -> bool:
 def _located(cause: Cause) -> str:
     """Return the title of a cause, adding the affected devices that the title does not name."""
     title = _CLAUSES.get(cause.title, cause.title)
-    devices = [name for name in cause.devices if not re.search(rf"(?<!\w){re.escape(name)}(?!\w)", title)]
+    devices = [name for name in cause.devices if not _mentions(title, name)]
     if len(devices) < len(cause.devices) or not devices:
         # The title describes one site. A site with a peer is a symptom, which the title summarises.
         places = {site.switch or site.host for site in cause.sites if not site.peer}

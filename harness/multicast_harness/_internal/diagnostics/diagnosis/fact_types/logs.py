@@ -169,7 +169,7 @@ _TEMPLATES = {
     K.MTU_RAISED: "the path MTU of {link}{to_peer} rose{detail}",
     K.MTU_RESET: "the path MTU of {link}{to_peer} was reset",
     K.CRYPTO_ERROR: "corosync could not decrypt or authenticate a packet{detail}",
-    K.PACKET_REJECTED: "corosync rejected a packet{detail} because its sender is not in the node list",
+    K.PACKET_REJECTED: "corosync rejected a packet{detail} because the running node list lacks its sender",
     K.FOREIGN_PACKET: "corosync received a packet{detail} in a foreign format",
     K.SEND_FAILED: "corosync could not send a packet{to_peer}{detail}",
     K.RETRANSMIT: "corosync requested the retransmission of lost messages",

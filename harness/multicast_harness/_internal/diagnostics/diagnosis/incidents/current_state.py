@@ -70,19 +70,20 @@ def is_whole_now(facts: Sequence[Fact], traffic: Traffic) -> bool:
     has_members = any(
         (view.count or 0) > 1 and (view.members or view.expected or traffic.nodes) for view in views
     )
-    return has_members and not has_failure and not any(_lacks_nodes(view, traffic) for view in views)
+    return has_members and not has_failure and not any(lacks_nodes(view, traffic) for view in views)
 
 
 def degraded_status(facts: Sequence[Fact], traffic: Traffic) -> tuple[Fact, ...]:
     """Return the latest status outputs that show a missing node or a disconnected link."""
     return (
-        *(view for view in latest_status(facts) if _lacks_nodes(view, traffic)),
+        *(view for view in latest_status(facts) if lacks_nodes(view, traffic)),
         *(fact for fact in facts if isinstance(fact, ClusterLink) and fact.lost),
         *(fact for fact in facts if isinstance(fact, KnetLink) and fact.connected is False),
     )
 
 
-def _lacks_nodes(view: ClusterSeen, traffic: Traffic) -> bool:
+def lacks_nodes(view: ClusterSeen, traffic: Traffic) -> bool:
+    """Return whether a status output lacks quorum, a configured node or a vote."""
     if not view.is_complete:
         return True
     if traffic.nodes and view.count:
@@ -103,7 +104,7 @@ def without_past_incidents(timeline: Timeline, facts: Sequence[Fact], traffic: T
         for incident in timeline.current
         if incident.ongoing and incident.start_s is not None and _has_departures(incident)
     ]
-    if failures or any(_lacks_nodes(view, traffic) for view in views):
+    if failures or any(lacks_nodes(view, traffic) for view in views):
         limit_s = min(failures, default=status_time(timeline, views) or now_s) - _RECOVERED_S
     elif is_whole_now(facts, traffic):
         limit_s = now_s - _HISTORY_S

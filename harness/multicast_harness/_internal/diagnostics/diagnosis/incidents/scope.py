@@ -140,7 +140,7 @@ def explained_fencing(events: Sequence[LogEvent]) -> list[LogEvent]:
     for event in events:
         if event.kind in _SIGNS_OF_LIFE or event.left or event.detail == MEMBER_LOST:
             break
-        if event.kind is K.FENCING and event.detail and not event.planned:
+        if event.kind is K.FENCING and event.peer and event.detail and not event.planned:
             found.append(event)
     return found
 

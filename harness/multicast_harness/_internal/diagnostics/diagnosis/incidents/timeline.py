@@ -327,7 +327,7 @@ def _to_incident(group: _Group, logs: MergedLogs) -> Incident:
     is_repeating = any(
         (logs.end_s or 0) - (event.last_s or 0) <= _STILL_REPEATING_S
         for event in faults
-        if (event.kind in _REPEATING and event.count > 1) or (event.kind is K.RING_REFORMED and event.time_s)
+        if _is_series(event) and not _ended_with_recovery(event, group, logs)
     )
     return Incident(
         trigger=faults[0],
@@ -340,6 +340,23 @@ def _to_incident(group: _Group, logs: MergedLogs) -> Incident:
         or any(not outage.ended and outage.peer not in logs.removed for outage in group.outages),
         minor=_is_minor(faults, group.outages, logs, is_repeating=is_repeating),
     )
+
+
+def _is_series(event: LogEvent) -> bool:
+    if event.kind is K.RING_REFORMED:
+        return bool(event.time_s)
+    return event.kind in _REPEATING and event.count > 1
+
+
+def _ended_with_recovery(series: LogEvent, group: _Group, logs: MergedLogs) -> bool:
+    """Return whether repeated errors stopped when the nodes rejoined, and the logs continue without them."""
+    # A ring that loses multicast re-forms between its retransmissions, although no link has failed.
+    if not group.outages and series.kind is not K.SERVICE_ERROR:
+        return False
+    joins_s = [_time(event) for event in group.events if classify_event(event) == "recovery" and event.joined]
+    last_s = series.last_s or 0
+    is_quiet = (logs.end_s or 0) - last_s >= _STABLE_S
+    return bool(joins_s) and last_s <= max(joins_s) + _STABLE_S and is_quiet
 
 
 def _is_minor(

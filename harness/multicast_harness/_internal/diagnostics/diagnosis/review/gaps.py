@@ -56,12 +56,35 @@ class GapKind(Enum):
     """
     IF_ZONES_UNKNOWN = auto()
     """The input line assigns a firewalld zone. It matters only if the host's zones are not in the input."""
+    IF_MATCHED = auto()
+    """The input line is a link-layer rule. It is harmless if no packet of a working cluster matches."""
     IF_MEMBER = auto()
     """The input line matters only if the host has joined a multicast group.
 
     In that case, the diagnosis reports the line as a problem that no rule explains. Otherwise, the diagnosis
     lists the line's topic as not checked.
     """
+
+
+class Selection(Enum):
+    """The way in which an unevaluated switch setting may select the frames that it drops."""
+
+    UNKNOWN = auto()
+    SENDER = auto()
+    """The setting treats all frames of a host alike, whether they are unicast or multicast."""
+    MULTICAST = auto()
+    """The setting concerns IGMP or multicast, or is a filter that may do so."""
+    SIZE = auto()
+    LOAD = auto()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SwitchSetting:
+    """The reach of an unevaluated line. Without ``subjects`` (ports and VLANs), it is the whole switch."""
+
+    switch: str
+    subjects: frozenset[str]
+    selection: Selection
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -72,6 +95,7 @@ class Gap:
     input, because the input may contain secrets. ``is_uneventful`` marks an unknown log message from outside
     the cluster that reports no problem. It is not checked if the cluster is known to work. ``node``
     names a node that the line reports as lost. The line is harmless if the node was removed.
+    ``has_ceased`` marks an unknown message of corosync in a complete log that has had none for a while.
     """
 
     kind: GapKind
@@ -79,3 +103,5 @@ class Gap:
     at: Place | None = None
     is_uneventful: bool = False
     node: str = ""
+    has_ceased: bool = False
+    setting: SwitchSetting | None = None

@@ -46,6 +46,7 @@ from multicast_harness._internal.diagnostics.diagnosis.review.limits import (
     harmless_rate_limits,
     limit_gaps,
 )
+from multicast_harness._internal.diagnostics.diagnosis.review.settled import settle
 from multicast_harness._internal.diagnostics.diagnosis.topics.corosync.contradictions import (
     find_contradictions,
 )
@@ -176,7 +177,7 @@ def _resolve(case: FactIndex, gap: Gap) -> Gap:
         if gap.at is not None and gap.at.source in case.derived(_sources_with_zones):
             return Gap(kind=GapKind.NOT_CHECKED, reason="whether the configured firewalld zones are active")
         return replace(gap, kind=GapKind.NOT_UNDERSTOOD)
-    return _resolve_relevance(case, gap)
+    return _resolve_relevance(case, settle(case, gap))
 
 
 def _resolve_relevance(case: FactIndex, gap: Gap) -> Gap:

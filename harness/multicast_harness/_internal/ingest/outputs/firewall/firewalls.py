@@ -7,9 +7,10 @@ the default flows, such as membership queries, and each flow that it drops becom
 from __future__ import annotations
 
 import re
-from collections.abc import Collection
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from ipaddress import ip_network
+from itertools import zip_longest
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.firewall import AddressSet, FirewallRules
 from multicast_harness._internal.diagnostics.diagnosis.facts import Family, Filtered, HostFilter, Origin
@@ -17,8 +18,9 @@ from multicast_harness._internal.diagnostics.diagnosis.review.gaps import GapKin
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.firewalls import make_filter
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.flows import DEFAULT_FLOWS
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.host_firewall import HostFirewalls
-from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.ingest.outputs.base.commands import normalise_command
+from multicast_harness._internal.ingest.outputs.base.output_format import Block, ParseContext, define_format
+from multicast_harness._internal.ingest.outputs.base.text import Line, parse_prompt
 from multicast_harness._internal.ingest.outputs.firewall.guest_chains import guest_chain_lines
 from multicast_harness._internal.ingest.outputs.firewall.iptables_listing import (
     HIDDEN_INTERFACE,
@@ -48,6 +50,10 @@ _VERSIONS = {"iptables": 4, "ip6tables": 6}
 _IP_FAMILIES = frozenset({"ip", "ip6", "inet"})
 _IPSET = re.compile(r"^(?:create|(?P<add>add)) (?P<name>\S+) (?P<entry>\S+)")
 _LINK_LAYER_DROP = r"-j (?:DROP|REJECT)\b|\b(?:drop|reject)\b|^:\S+ DROP"
+_TYPED_CALL = re.compile(
+    r"(?:(?P<tool>ip6?tables)\S*|nft) ?(?:-w )?(?:(?P<edit>-[AIDFP](?: [^;&|$]*)?)|(?!-t \w+ -[AID] |-N ).*)"
+)
+"""Matches a call of a firewall tool. The group ``edit`` holds the options that change the filter table."""
 _SHORT_TITLE = re.compile(r"(?:num +)?target +prot ")
 _CLUSTER_TRAFFIC = {
     Field.PROTOCOL: [(PROTOCOLS[name], PROTOCOLS[name]) for name in ("vrrp", "pim")],
@@ -80,6 +86,28 @@ def _listings(sheet: ParseContext) -> None:
                 "the interfaces of rules, which iptables -L shows only with -v",
                 GapKind.NOT_CHECKED,
             )
+
+
+def read_typed_rules(lines: Sequence[Line], source: str, host: str) -> Iterator[ParseContext]:
+    """Yield the rules that the iptables commands in a pasted session have left on each host."""
+    typed: dict[tuple[str, str], list[Line]] = {}
+    for line, following in zip_longest(lines, lines[1:]):
+        prompt = parse_prompt(line.text) if "tables" in line.text or "nft " in line.text else None
+        call = _TYPED_CALL.fullmatch(normalise_command(prompt.command)) if prompt else None
+        if prompt is None or call is None:
+            continue
+        key = (prompt.host or host, call["tool"] or "iptables")
+        if not call["edit"]:
+            typed.pop(key, None)  # A later listing or a restored file supersedes the commands.
+        elif following is None or not following.text or parse_prompt(following.text):
+            # A successful command prints nothing.
+            typed.setdefault(key, []).append(replace(line, text=call["edit"]))
+    for (name, tool), edits in typed.items():
+        sheet = ParseContext(block=Block(lines=tuple(edits), source=source, host=name), is_evaluated=True)
+        for listing in parse_listings(edits, tool, source):
+            if any(table.find(may_drop) for table in listing.tables):
+                _add_listing(sheet, listing)
+                yield sheet
 
 
 def _add_listing(sheet: ParseContext, listing: Listing) -> None:
@@ -177,7 +205,7 @@ def _report_unevaluated(sheet: ParseContext, table: Table) -> None:
         if index in of_guests:
             sheet.report(line, "the firewalls of Proxmox VE guests", GapKind.NOT_CHECKED)
         elif index in unevaluated:
-            sheet.report(line, "bridge, netdev and ingress rules are not evaluated")
+            sheet.report(line, "bridge, netdev and ingress rules are not evaluated", GapKind.IF_MATCHED)
         else:
             sheet.report(line, _FORWARDED, GapKind.IF_BRIDGED)
 

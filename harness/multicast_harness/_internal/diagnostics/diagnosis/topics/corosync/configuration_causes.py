@@ -120,7 +120,7 @@ ADDRESS_REJECTED = define(
     ),
     rule(W.PROVES, firewalls.find_translated_sources,
          "corosync accepts packets only from the addresses in its node list"),
-    rule(W.PROVES, logs.find_bad_packets(K.PACKET_REJECTED, is_decisive=True),
+    rule(W.PROVES, consistency.find_rejected_senders,
          "corosync accepts packets only from the addresses in its node list"),
     rule(W.SUGGESTS, logs.find_bad_packets(K.PACKET_REJECTED, is_decisive=False), _OUTSIDE),
 )  # fmt: skip

@@ -3,18 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from itertools import pairwise
 
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
 from multicast_harness._internal.diagnostics.diagnosis.cluster_location import Address, parse_ip_address
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import EventKind
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import CorosyncSettings
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import LogEvent
 from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names, make_finding
 from multicast_harness._internal.diagnostics.diagnosis.graded_findings import Graded
 from multicast_harness._internal.diagnostics.diagnosis.incidents.current_state import (
     is_whole_now,
     latest_status,
 )
+from multicast_harness._internal.diagnostics.diagnosis.topics.corosync.log_findings import find_bad_packets
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_state import host_states
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.quality_findings import latency_weight
 
@@ -120,3 +124,38 @@ def find_slow_probes(case: FactIndex) -> Iterator[Graded]:
             site = FaultSite(host=pair.node, peer=pair.peer)
             finding = RuleFinding(text=text, facts=(pair.unicast,), site=site, title=text)
             yield latency_weight(case, host, mean_s), finding
+
+
+def find_rejected_senders(case: FactIndex) -> Iterator[RuleFinding | None]:
+    """Find rejected packets, and blame a stale daemon if the rejecting node's file lists their sender."""
+    for finding in find_bad_packets(EventKind.PACKET_REJECTED, is_decisive=True)(case):
+        event = finding.facts[-1] if finding else None
+        file = _file_with_sender(case, event) if isinstance(event, LogEvent) else None
+        if finding is None or event is None or file is None:
+            yield finding
+            continue
+        node = event.where or "the node"
+        yield replace(
+            finding,
+            text=f"{finding.text}, although corosync.conf lists that address",
+            facts=(*finding.facts, file),
+            site=FaultSite(host=event.where),
+            title=f"the running corosync on {node} has an older node list than its corosync.conf",
+            command="corosync-cmapctl nodelist",
+            at=f"on {node}",
+            tells="the fault is confirmed if the addresses differ from those in corosync.conf",
+            remedy=f"restart corosync on {node}, because a reload does not change the address of a link",
+        )
+
+
+def _file_with_sender(case: FactIndex, rejection: LogEvent) -> CorosyncSettings | None:
+    """Return the rejecting node's corosync.conf if it lists the sender, unless the daemon lists it too."""
+    # Each link has its own access list, so a packet from the address of another link is also rejected.
+    if len(case.traffic.links) > 1 or not rejection.detail:
+        return None
+    listing = []
+    for config in case.all(CorosyncSettings):
+        addresses = [value for key, value in config.settings if key.endswith("_addr")]
+        if case.traffic.name_of(config.where) == rejection.where and rejection.detail in addresses:
+            listing.append(config)
+    return None if any(config.is_running for config in listing) else next(iter(listing), None)

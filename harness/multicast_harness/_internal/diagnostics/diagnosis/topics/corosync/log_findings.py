@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from statistics import median_low
 
@@ -315,7 +315,7 @@ def _mtu_finding(case: FactIndex, events: Sequence[LogEvent]) -> RuleFinding | N
     )
 
 
-def find_bad_packets(kind: EventKind, *, is_decisive: bool) -> Find:
+def find_bad_packets(kind: EventKind, *, is_decisive: bool) -> Callable[[FactIndex], Findings]:
     """Return a check that finds packets that corosync discarded.
 
     Discarded packets are strong evidence if nodes failed to connect at the same time, or if the input is an

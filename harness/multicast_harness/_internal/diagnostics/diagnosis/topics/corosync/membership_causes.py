@@ -216,6 +216,8 @@ SELF_FENCED = define(
     ),
     rule(W.PROVES, fencing_findings.find_expired_watchdogs,
          "the HA services stop updating the watchdog when the node has no quorum or hangs"),
+    rule(W.POINTS, fencing_findings.find_fencing_races,
+         "the timing of the fencing turned a loss of contact into a longer outage"),
     rule(W.POINTS, fencing_findings.find_fencing,
          "a node without quorum is fenced so that its services can be recovered"),
     rule(W.POINTS, fencing_findings.find_explained_fencing, "no earlier loss of contact is logged"),

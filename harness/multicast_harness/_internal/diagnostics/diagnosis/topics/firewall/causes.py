@@ -150,6 +150,8 @@ BRIDGED_FORWARD_DROP = define(
         explains=("all-multicast-filtered", "node-deaf", "node-mute", "node-absent"),
     ),
     rule(W.PROVES, firewalls.find_bridged_drops, "br_netfilter passes bridged packets to the IP firewall"),
+    rule(W.POINTS, firewalls.find_bridged_drops_of_guests,
+         "a VRRP router that is a guest on this bridge is cut off from the other routers"),
     rule(W.FITS, firewalls.find_bridged_drops_on_nodes,
          "this matters if other nodes are connected through this bridge"),
     *predicted("bridged-forward-drop"),

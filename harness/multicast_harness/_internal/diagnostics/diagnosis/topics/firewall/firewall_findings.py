@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from itertools import pairwise
 
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnostics.diagnosis.cluster_location import parse_ip_address
+from multicast_harness._internal.diagnostics.diagnosis.cluster_location import network_of, parse_ip_address
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.firewall import DropLogged
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import UdpSocket
@@ -18,6 +18,7 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import
 from multicast_harness._internal.diagnostics.diagnosis.facts import (
     Family,
     Filtered,
+    HostAddress,
     InterfaceMtu,
     KernelSetting,
     Totem,
@@ -44,6 +45,8 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.host_fire
     host_firewalls,
 )
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import Health, cluster_paths
+from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_state import host_states
+from multicast_harness._internal.diagnostics.diagnosis.topics.vrrp.state import has_one_master
 from multicast_harness._internal.net.protocols.firewall.packet import Direction, State, is_established
 
 BRIDGE_FILTERS = {"bridge-nf-call-iptables": 4, "bridge-nf-call-ip6tables": 6}
@@ -303,8 +306,10 @@ def _counted(drop: Drop) -> str:
     return f"; the rule has dropped {drop.packets} packets" if drop.packets else ""
 
 
-def _bridged_drops(case: FactIndex) -> Iterator[tuple[KernelSetting, Drop]]:
-    """Yield the firewall drops of traffic that is forwarded between the ports of a bridge."""
+def _bridged_drops(
+    case: FactIndex, transit_flows: Callable[[FactIndex, KernelSetting], Iterator[HostFlow]]
+) -> Iterator[tuple[KernelSetting, Drop]]:
+    """Yield the firewall drops of the given flows when they are forwarded between the ports of a bridge."""
     for setting in case.all(KernelSetting):
         firewall = case.derived(host_firewalls).get(setting.where)
         if firewall is None or setting.name not in BRIDGE_FILTERS or not setting.value:
@@ -314,7 +319,7 @@ def _bridged_drops(case: FactIndex) -> Iterator[tuple[KernelSetting, Drop]]:
         }
         for bridge, count in sorted(Counter(bridge for bridge, _ in ports).items()):
             if count > 1 and not _CONTAINER_BRIDGE.match(bridge):
-                flows = (replace(flow, interface=bridge) for flow in _transit_flows(case, setting))
+                flows = (replace(flow, interface=bridge) for flow in transit_flows(case, setting))
                 drops = (firewall.drop(flow, is_bridged=True) for flow in flows)
                 if drop := next(
                     (
@@ -355,7 +360,7 @@ def _carries_nodes(case: FactIndex, host: str, bridge: str) -> bool:
 
 def find_bridged_drops(case: FactIndex) -> Iterator[RuleFinding | None]:
     """Find hosts whose firewall drops the traffic that a bridge forwards for guests or for a veth pair."""
-    for setting, drop in () if case.is_healthy else _bridged_drops(case):
+    for setting, drop in () if case.is_healthy else _bridged_drops(case, _transit_flows):
         if _carries_nodes(case, setting.where, drop.flow.interface) and (
             drop.extent is Extent.ALL or case.has_symptoms
         ):
@@ -364,9 +369,33 @@ def find_bridged_drops(case: FactIndex) -> Iterator[RuleFinding | None]:
 
 def find_bridged_drops_on_nodes(case: FactIndex) -> Iterator[RuleFinding | None]:
     """Find cluster nodes whose firewall drops bridged traffic other than the node's own."""
-    for setting, drop in _bridged_drops(case):
+    for setting, drop in _bridged_drops(case, _transit_flows):
         if not _carries_nodes(case, setting.where, drop.flow.interface) and drop.packets != 0:
             yield _bridged_finding(case, setting, drop)
+
+
+def find_bridged_drops_of_guests(case: FactIndex) -> Iterator[RuleFinding | None]:
+    """Find hypervisors that drop bridged VRRP in the network of routers that do not agree on a master."""
+    if has_one_master(case):
+        return
+    routers = {vrrp.where for vrrp in case.traffic.vrrp}
+    addresses = case.all(HostAddress)
+    networks = {network_of(fact) for fact in addresses if fact.where in routers}
+    for setting, drop in _bridged_drops(case, _advertisements_of_others):
+        host, bridge = case.derived(host_states)[setting.where], drop.flow.interface
+        has_guests = any(port.master == bridge and port.is_guest_port for port in host.interfaces.values())
+        own = {network_of(fact) for fact in addresses if (fact.where, fact.interface) == (host.name, bridge)}
+        if has_guests and not networks.isdisjoint(own) and drop.packets != 0:
+            yield _bridged_finding(case, setting, drop)
+
+
+def _advertisements_of_others(case: FactIndex, setting: KernelSetting) -> Iterator[HostFlow]:
+    """Yield the VRRP advertisements that the routers on other hosts send."""
+    for router in dict.fromkeys(vrrp.where for vrrp in case.traffic.vrrp):
+        for flow in host_flows(case, router):
+            is_sent = flow.purpose is Purpose.VRRP and flow.is_outgoing
+            if is_sent and router != setting.where and flow.version == BRIDGE_FILTERS[setting.name]:
+                yield replace(flow, is_outgoing=False)
 
 
 def _bridged_finding(case: FactIndex, setting: KernelSetting, drop: Drop) -> RuleFinding | None:

@@ -291,6 +291,9 @@ def _link_flows(case: FactIndex, host: str, link: ConfiguredLink) -> Iterator[Ho
         to_peer = replace(flow, peer=traffic.name_of(address))
         yield replace(to_peer, source=address, destination=own)
         yield replace(to_peer, is_outgoing=True, source=own, destination=address)
+        if traffic.transport == "udpu":
+            # The token leaves from the configured port, and all other messages from an ephemeral port.
+            yield replace(to_peer, is_outgoing=True, source=own, destination=address, source_port=port)
         if traffic.transport == "udp" and parse_ip_address(link.group):
             yield replace(to_peer, purpose=Purpose.GROUP, source=address, destination=link.group)
     if traffic.transport == "udp" and parse_ip_address(link.group):

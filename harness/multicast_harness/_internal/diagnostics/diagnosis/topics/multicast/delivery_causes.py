@@ -198,6 +198,7 @@ ALL_MULTICAST_FILTERED = define(
     rule(W.POINTS, probes.find_total_loss_on_all_nodes, "unicast works, but no node receives multicast"),
     rule(W.SUGGESTS, probes.find_total_loss_in_single_report,
          "the other nodes may not be receiving multicast either"),
+    rule(W.SUGGESTS, delivery.find_filtered_queries, "a filter for all multicast also drops the queries"),
     rule(W.FITS, probes.find_total_loss_on_single_pair, "a single pair of nodes is weak evidence"),
     rule(W.FITS, probes.find_listeners_without_data, "a single receiver is weak evidence"),
     rule(W.SUGGESTS, clusters.find_isolated_nodes,

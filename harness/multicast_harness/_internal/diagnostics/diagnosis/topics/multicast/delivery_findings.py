@@ -26,6 +26,10 @@ from multicast_harness._internal.diagnostics.diagnosis.topics.corosync.log_findi
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.host_findings import (
     find_corosync_retransmits,
 )
+from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.probe_findings import (
+    find_total_loss,
+    find_total_loss_on_all_nodes,
+)
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.switch_findings import (
     find_querier_not_configured,
 )
@@ -75,6 +79,28 @@ def find_common_early_stop(case: FactIndex) -> RuleFinding | None:
         return None
     duration = format_transition_time(pairs).removeprefix("after ")
     return make_finding(f"multicast {format_path(pairs)} lasted {duration} each", facts_of_pairs(pairs))
+
+
+def find_loss_after_join(case: FactIndex) -> RuleFinding | None:
+    """Detect that omping received nothing on any node, although no switch is known to snoop.
+
+    omping joins its group when it starts, so its memberships cannot have expired.
+    """
+    is_omping = all(pair.multicast.tool == "omping" for pair in case.pairs)
+    has_snooping_switch = any(not switch.linux for switch in case.snooping_switches)
+    return find_total_loss_on_all_nodes(case) if is_omping and not has_snooping_switch else None
+
+
+def find_loss_without_queries(case: FactIndex) -> RuleFinding | None:
+    """Find peers whose multicast never arrived, unless ``find_loss_after_join`` describes that loss."""
+    return None if find_loss_after_join(case) else find_total_loss(case)
+
+
+def find_filtered_queries(case: FactIndex) -> RuleFinding | None:
+    """Detect that the nodes receive no queries, and no multicast for a group that they have just joined."""
+    if not find_loss_after_join(case):
+        return None
+    return make_finding("the nodes did not receive any query either", case.missing_queriers)
 
 
 def find_lossy_pings(case: FactIndex) -> list[RuleFinding | None]:

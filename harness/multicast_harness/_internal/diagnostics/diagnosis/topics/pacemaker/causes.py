@@ -5,6 +5,7 @@ from __future__ import annotations
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import KnownCause, Level
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.pacemaker import PacemakerState
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight, define, rule
+from multicast_harness._internal.diagnostics.diagnosis.topics.pacemaker import fencing_findings
 from multicast_harness._internal.diagnostics.diagnosis.topics.pacemaker import resource_findings as resources
 
 W = Weight
@@ -72,4 +73,20 @@ PACEMAKER_RESOURCE = define(
     ),
     rule(W.PROVES, resources.find_resource_faults,
          "Pacemaker reports this state, and the resource is not disabled"),
+)  # fmt: skip
+
+SBD_DISTRUSTS_QDEVICE = define(
+    KnownCause(
+        key="sbd-distrusts-qdevice",
+        title="SBD distrusts quorum, because the quorum device's sync_timeout exceeds the watchdog timeout",
+        command="corosync-qdevice-tool -s -v; grep -s TIMEOUT /etc/sysconfig/sbd /etc/default/sbd",
+        at="on the affected node",
+        tells="the watchdog timeout must exceed sync_timeout, which is 30 s by default",
+        remedy=(
+            "raise SBD's watchdog timeout above quorum.device.sync_timeout on all nodes, together with "
+            "stonith-watchdog-timeout or the disk's msgwait, or lower sync_timeout; then restart the cluster"
+        ),
+    ),
+    rule(W.PROVES, fencing_findings.find_distrusted_quorum_device,
+         "a node could otherwise keep quorum for longer than its peers wait for its watchdog"),
 )  # fmt: skip

@@ -1,4 +1,4 @@
-"""Checks for fencing that did not follow a loss of contact between the nodes."""
+"""Checks for fenced nodes, for races during their fencing, and for the settings of SBD."""
 
 from __future__ import annotations
 
@@ -10,6 +10,8 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactInd
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import (
     FENCED_ON_REQUEST,
     FENCING_FAILED,
+    QDEVICE_DISTRUSTED,
+    SURVIVED_FENCING,
 )
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import EventKind, LogEvent
 from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, make_finding
@@ -17,7 +19,7 @@ from multicast_harness._internal.diagnostics.diagnosis.graded_findings import sh
 from multicast_harness._internal.diagnostics.diagnosis.incidents.scope import explained_fencing, race_winners
 from multicast_harness._internal.diagnostics.diagnosis.incidents.text import name_node, name_nodes
 from multicast_harness._internal.diagnostics.diagnosis.incidents.tracker import HOST_RESET
-from multicast_harness._internal.diagnostics.diagnosis.incidents.types import Scope
+from multicast_harness._internal.diagnostics.diagnosis.incidents.types import Incident, Scope
 from multicast_harness._internal.diagnostics.diagnosis.topics.corosync.log_findings import (
     Findings,
     describe,
@@ -67,6 +69,57 @@ def find_fencing(case: FactIndex) -> Findings:
             else:
                 continue
             yield make_finding(text, (event,), site=FaultSite(host=name_node(node)), title=title)
+
+
+def find_fencing_races(case: FactIndex) -> Findings:
+    """Find nodes that fenced each other, or that were running when their own fencing succeeded."""
+    for incident in reversed(case.timeline.current):
+        fencing = events_of(incident, EventKind.FENCING)
+        requests = {(event.where, event.peer): event for event in reversed(fencing) if event.peer}
+        for (node, peer), request in requests.items():
+            counter_request = requests.get((peer, node))
+            if node < peer and counter_request is not None and not race_winners(incident.events):
+                yield _mutual_fencing(case, request, counter_request)
+        for event in fencing:
+            if event.detail == SURVIVED_FENCING:
+                yield _survived_fencing(case, incident, event)
+
+
+def _mutual_fencing(case: FactIndex, request: LogEvent, counter_request: LogEvent) -> RuleFinding:
+    return RuleFinding(
+        text=f"{describe(case.timeline, request)}, and {name_node(request.peer)} did the same in return",
+        facts=(request, counter_request),
+        title=f"{name_nodes([request.where, request.peer])} each tried to fence the other",
+        remedy=(
+            "let one node win with a fencing delay (pcmk_delay_base or pcmk_delay_max on the fence device, "
+            "or priority-fencing-delay) or add a quorum device, and find out why the nodes lost contact"
+        ),
+    )
+
+
+def _survived_fencing(case: FactIndex, incident: Incident, notice: LogEvent) -> RuleFinding:
+    node = name_nodes([notice.where])
+    joins = [event for event in incident.events[: incident.events.index(notice)] if event.joined]
+    title = f"{node} was still running when its fencing was reported as complete"
+    if joins:
+        title = f"{node} rejoined before its fencing had completed, so Pacemaker stopped there"
+    return RuleFinding(
+        text=f"{title}{when(case.timeline, notice)}",
+        facts=(*joins[-1:], notice),
+        title=title,
+        remedy=(
+            f"start Pacemaker on {node}; if the node had rebooted, delay the start of corosync after a boot "
+            "(or set SBD_DELAY_START) for longer than the fencing takes, and otherwise check that the fence "
+            "device resets the right host"
+        ),
+    )
+
+
+def find_distrusted_quorum_device(case: FactIndex) -> Findings:
+    """Find nodes on which SBD ignores quorum, because the quorum device reacts too slowly."""
+    latest = {event.where: event for event in case.timeline.faults if event.detail == QDEVICE_DISTRUSTED}
+    for node, event in latest.items():
+        yield make_finding(describe(case.timeline, event), (event,), site=FaultSite(host=name_node(node)))
 
 
 def find_isolation_before_fencing(case: FactIndex) -> Findings:

@@ -6,7 +6,10 @@ from collections.abc import Iterator
 
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause, FaultSite
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import EventKind
+from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import (
+    SURVIVED_FENCING,
+    EventKind,
+)
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import ServiceState
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import LogEvent, classify_event
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.pacemaker import (
@@ -75,6 +78,8 @@ def states_reason(cause: Cause) -> bool:
             if isinstance(fact, PacemakerProblem) and fact.reason and fact.failure in cause.title:
                 return True
             if isinstance(fact, LogEvent) and cause.title.endswith(f" because {fact.detail}"):
+                return True
+            if isinstance(fact, LogEvent) and fact.detail == SURVIVED_FENCING:
                 return True
     return False
 

@@ -248,7 +248,7 @@ def is_irrelevant(case: FactIndex, fact: PortProblem | TrunkLacks) -> bool:
     is_private = port is not None and _is_in_private_vlan(cabling.index.devices[fact.where], port)
     if fact.restriction is PortRestriction.MAY_DROP and case.traffic.is_unicast and not is_private:
         return True  # access lists were evaluated for the flows, and storm control concerns multicast
-    return fact.vlans not in vlans if port is None else (fact.where, fact.port) not in _used_ports(cabling)
+    return fact.vlans not in vlans if port is None else (fact.where, fact.port) not in used_ports(cabling)
 
 
 def _is_in_private_vlan(device: Device, port: Port) -> bool:
@@ -256,7 +256,7 @@ def _is_in_private_vlan(device: Device, port: Port) -> bool:
     return vlan is not None and vlan.private in {"isolated", "community"}
 
 
-def _used_ports(cabling: ClusterPorts) -> set[tuple[str, str]]:
+def used_ports(cabling: ClusterPorts) -> set[tuple[str, str]]:
     """Return the switch and port names of the ports that lead to cluster nodes or to other switches."""
     used = {(name, port.name) for entry in cabling.attachments for name, port in entry.ends}
     return used | {(name, port.name) for (name, _), ports in cabling.uplinks.items() for port in ports}
@@ -282,7 +282,7 @@ def _is_irrelevant_lag(case: FactIndex, lag: PortProblem) -> bool:
     if configured is not None:
         if not may_carry_cluster(case, configured.vlans):
             return True
-        if (configured.where, configured.port) in _used_ports(cabling):
+        if (configured.where, configured.port) in used_ports(cabling):
             return False
         # If the nodes are on several switches, the LAG may be an uplink whose description names no switch.
         switches = {name for entry in cabling.attachments for name, _ in entry.ends}

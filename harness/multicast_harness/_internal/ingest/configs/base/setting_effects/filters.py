@@ -32,6 +32,14 @@ PORT_AUTHENTICATION = unmodelled(
     r"mac-authentication|protocols dot1x|port-access(?! port-security)|/interface dot1x",
     selector=Selector.SENDER,
 )
+RATE_LIMIT = unmodelled(
+    Effect.RESTRICTS,
+    "rate limiting",
+    r"rate-limit|service-policy|qos (?:apply|lr|car)|traffic-policy",
+    r"service-profile|apply policy|shape|traffic-shape|srr-queue bandwidth limit",
+    r"(?:(?:mls )?qos|\S*tx-queue|class-of-service) (?:\S+ )*(?:\S*policer?|shap\S+|rate-limit)",
+    r"/queue \S+ (?:max-limit|\S+-rate)",
+)
 ACCESS_MAP = unmodelled(Effect.INTERRUPTS, "traffic filtering", r"vlan access-map", topic=_CONTROL)
 """The definition of a map, which has no effect until ``vlan filter`` applies it."""
 MLAG = unmodelled(
@@ -114,14 +122,7 @@ FILTERS = (
         "the shaping of a single queue is not modelled",
         r"srr-queue bandwidth shape",
     ),
-    unmodelled(
-        Effect.RESTRICTS,
-        "rate limiting",
-        r"rate-limit|service-policy|qos (?:apply|lr|car)|traffic-policy",
-        r"service-profile|apply policy|shape|traffic-shape|srr-queue bandwidth limit",
-        r"(?:(?:mls )?qos|\S*tx-queue|class-of-service) (?:\S+ )*(?:\S*policer?|shap\S+|rate-limit)",
-        r"/queue \S+ (?:max-limit|\S+-rate)",
-    ),
+    RATE_LIMIT,
     SOURCE_VALIDATION,
     unmodelled(
         Effect.INTERRUPTS,

@@ -14,6 +14,8 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds im
     FENCING_FAILED,
     MEMBER_LOST,
     PROXMOX_HA,
+    QDEVICE_DISTRUSTED,
+    SURVIVED_FENCING,
     UNIT_FAILED,
 )
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import VrrpError as E
@@ -72,6 +74,8 @@ _PMXCFS = (
     *rule(K.NAME_UNRESOLVED, r"\[\w+\] crit: Unable to (?:get local IP address|resolve node name)"),
     *rule(K.QUORUM_LOST, r"\[\w+\] notice: node lost quorum"),
     *rule(K.QUORUM_GAINED, r"\[\w+\] notice: node has quorum"),
+    # The message was sent within a second, as is usual during a change of membership.
+    *routine(r"\[\w+\] notice: cpg_send_message retried \d times"),
     *rule(
         K.SERVICE_ERROR,
         r"\[\w+\] \w+: cpg_(?:send_message|join) (?:failed|retry)\b:? ?\w*",
@@ -86,6 +90,8 @@ _PMXCFS = (
     ),
     # The reload fails if corosync is stopped, or if it rejects the file, in which case it logs the reason.
     *warning("pmxcfs", r"\[\w+\] crit: corosync-cfgtool "),
+    # These messages concern the connection of a local client.
+    *warning("pmxcfs", r"\[ipcs\] crit: connection from bad user|\[libqb\] \w+: Error in connection setup"),
     *rule(Handling.UNEXPLAINED, r"\[\w+\] notice: ignore message with wrong protocol"),
     *routine(r"\[\w+\] (?:notice|info|debug): "),
     *rule(Handling.UNEXPLAINED, r""),
@@ -221,8 +227,8 @@ _PACEMAKER = (
         rf"{_LEVEL}(?:Cluster node|Node) {_PEER} will be fenced",
         rf"{_LEVEL}Requesting (?:peer )?fencing \(\w+\) (?:of|targeting) (?:node )?{_PEER}",
         rf"{_LEVEL}Peer {_PEER} was (?:not )?terminated \((?:reboot|off)\)",
-        rf"{_LEVEL}We were allegedly just fenced",
     ),
+    *rule(K.FENCING, rf"{_LEVEL}We were allegedly just fenced", detail=SURVIVED_FENCING),
     *rule(K.QUORUM_LOST, rf"{_LEVEL}Quorum lost"),
     *rule(K.QUORUM_GAINED, rf"{_LEVEL}Quorum acquired"),
     *rule(
@@ -239,6 +245,11 @@ _SBD = (
     *rule(K.WATCHDOG_EXPIRED, rf"{_LEVEL}(?:Rebooting system: |Quorum lost: Self-fence|Initiating kdump$)"),
     *rule(K.FENCING, rf"{_LEVEL}Writing (?:reset|off|crashdump) to node slot {_PEER}"),
     *rule(K.FENCING, rf"{_LEVEL}(?:Received command (?:reset|off|crashdump) from|\S+ requested a )"),
+    *rule(
+        K.SERVICE_FAILED,
+        rf"{_LEVEL}Connected to \S+ but quorum using qdevice is distrusted",
+        detail=QDEVICE_DISTRUSTED,
+    ),
     *rule(
         K.SERVICE_FAILED,
         rf"{_SEVERE}|{_LEVEL}(?:Latency: No liveness|Node state: UNCLEAN|Majority of devices lost"

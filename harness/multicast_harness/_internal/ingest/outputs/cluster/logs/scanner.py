@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
@@ -41,6 +42,8 @@ _MAX_CACHED = 20000
 _MAX_UNEXPLAINED = 100
 """The number of unexplained lines that are kept from a streamed log."""
 _MAX_SIMILAR = 3
+_CEASED_S = 120.0
+"""The time before the collection without unexplained messages, after which those count as past."""
 _MAX_LINE_LENGTH = 4000
 _NO_DIGITS = str.maketrans("", "", "0123456789")
 _REPEATED = re.compile(r"message repeated (\d{1,9}) times: \[ *(.*?) ?\]?\s*$")
@@ -109,6 +112,8 @@ class LogScanner:
         self._similar: dict[str, int] = {}
         self._repeated = ("kernel", "")
         self._omitted = 0
+        self._last_unexplained_s = 0.0
+        """The time of the last unexplained message, or infinity if any is undated or not from corosync."""
         self._has_console = False
         self.recognised = 0
         """The number of lines with a timestamp or a known program."""
@@ -214,7 +219,7 @@ class LogScanner:
         time_s = self._clock.convert(minute, second, zone)
         recorder = self._hosts.get(host) or self._add_host(host, number, text, time_s)
         if recorder is None:
-            self._note_unexplained(number, text, body)
+            self._note_unexplained(number, text, body, None)
             return
         if time_s is None:
             if minute is not None and recorder.unreadable_line is None:
@@ -234,7 +239,7 @@ class LogScanner:
         elif message.meaning in _UNEXPLAINED and (
             message.meaning is Handling.UNEXPLAINED or not recorder.has(EventKind.VRRP_REJECTED)
         ):
-            self._note_unexplained(number, text, body)
+            self._note_unexplained(number, text, body, time_s if program == COROSYNC else None)
 
     def _filter(self, message: Message, number: int, text: str, *, is_dated: bool) -> Message:
         """Discard the boot messages of dmesg, and offer unevaluated warnings to the other parsers."""
@@ -280,7 +285,9 @@ class LogScanner:
         recorder = self._hosts[host] = Recorder(number, text, time_s)
         return recorder
 
-    def _note_unexplained(self, number: int, text: str, body: str) -> None:
+    def _note_unexplained(self, number: int, text: str, body: str, corosync_s: float | None) -> None:
+        """Record an unexplained line. ``corosync_s`` is its time if it is a dated message of corosync."""
+        self._last_unexplained_s = max(self._last_unexplained_s, corosync_s or math.inf)
         if self._is_whole:
             shape = body[:200].translate(_NO_DIGITS)
             similar = self._similar.get(shape, 0)
@@ -303,14 +310,16 @@ class LogScanner:
         return ScanResult(facts=tuple(facts), gaps=tuple(self._gaps(source)), lines=lines)
 
     def _gaps(self, source: str) -> Iterator[Gap]:
+        has_ceased = self._is_whole and (self._clock.collected_s or 0) - self._last_unexplained_s >= _CEASED_S
         for number in self._unexplained:
-            yield Gap(kind=GapKind.UNEXPLAINED, reason=UNKNOWN_MESSAGE, at=Place(source=source, line=number))
+            at = Place(source=source, line=number)
+            yield Gap(kind=GapKind.UNEXPLAINED, reason=UNKNOWN_MESSAGE, at=at, has_ceased=has_ceased)
         if any(recorder.unreadable_line for recorder in self._hosts.values()):
             yield Gap(kind=GapKind.NOT_CHECKED, reason="the times of log lines with an unreadable timestamp")
         if self._omitted:
             reason = f"{self._omitted} more unexplained log messages are not listed"
             at = Place(source=source, line=max(self._unexplained))
-            yield Gap(kind=GapKind.UNEXPLAINED, reason=reason, at=at)
+            yield Gap(kind=GapKind.UNEXPLAINED, reason=reason, at=at, has_ceased=has_ceased)
 
     def _facts(self, recorder: Recorder, where: str, source: str, lines: dict[int, str]) -> Iterator[Fact]:
         records = recorder.records()
