@@ -1,7 +1,7 @@
 """Matching of device names in port descriptions."""
 
 import pytest
-from multicast_harness._internal.site.descriptions import Certainty, DeviceNames
+from multicast_harness._internal.site.descriptions import Certainty, DeviceNames, is_upstream
 
 KNOWN = (
     "db",
@@ -37,3 +37,11 @@ KNOWN = (
 )
 def test_certainty_of_a_description(description, name, certainty):
     assert DeviceNames(KNOWN).certainty(description, name) is certainty
+
+
+@pytest.mark.parametrize(
+    ("description", "expected"),
+    [("to r1 (spine uplink)", True), ("to sw2 (spine downlink)", False), ("core downstream", False)],
+)
+def test_downlink_is_not_upstream_whatever_its_tier(description, expected):
+    assert is_upstream(description) == expected

@@ -22,6 +22,7 @@ _UPSTREAM = re.compile(
     re.I,
 )
 """Matches the labels of ports that lead to a router, or towards the rest of the network."""
+_DOWNSTREAM = re.compile(r"(?<![a-z])down(?:link|stream)(?![a-z])", re.I)
 BULK_TRAFFIC = re.compile(
     r"(?<![a-z0-9])(?:ceph|storage|iscsi|nfs|san|drbd|backup|migration|vms?|guests?)\d*(?![a-z0-9])", re.I
 )
@@ -87,7 +88,8 @@ def link_labels(number: int) -> tuple[str, ...]:
 
 def is_upstream(description: str) -> bool:
     """Return whether a port is described as leading to a router, or towards the rest of the network."""
-    return _UPSTREAM.search(description) is not None
+    # In "core downlink", the first word names the network's tier, and not the far end.
+    return _UPSTREAM.search(description) is not None and _DOWNSTREAM.search(description) is None
 
 
 def may_describe_other_device(description: str, nodes: Iterable[str]) -> bool:
