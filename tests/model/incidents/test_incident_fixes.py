@@ -2,7 +2,6 @@
 
 import multicast_harness as mcast
 import pytest
-from multicast_harness._internal.site.changes import FilePatch
 
 from support.sites.past_incidents import passing_variants, pause, write_site
 
@@ -14,10 +13,13 @@ def test_pause_is_replayed_although_the_resumed_node_has_logged_a_loss_of_quorum
     entries = [*pause(0, 14, logged_s=14, leaves=True), ("app2", 14, f"corosync[9]:   {message}")]
     case = mcast.diagnose_case(write_site(tmp_path / "site", entries), lab=False)
     assert case.report.incident.status == "predicted"
+    assert "fault" in passing_variants(case, tmp_path)
 
-    variants = passing_variants(case, tmp_path)
-    (patch,) = (edit for edit in case.change.edits if isinstance(edit, FilePatch))
+
+def test_scenario_contains_the_setting_that_the_patch_writes(tmp_path):
+    case = mcast.diagnose_case(write_site(tmp_path / "site", pause(0, 9, logged_s=9, leaves=True)), lab=False)
+    (patch,) = case.change.edits
     (token,) = (line.strip() for hunk in patch.hunks for line in hunk.added if "token:" in line)
-    (cluster,) = variants["fix"]["traffic"].values()
+    (cluster,) = passing_variants(case, tmp_path)["fix"]["traffic"].values()
     assert token in cluster["config"]
     assert token.split()[-1] in case.report.summary.action

@@ -25,6 +25,9 @@ def raise_mtu(folder, lines):
     peers = dict.fromkeys(("n1", "n2"), f" mtu 9000\n{JUMBO_PORT}")
     old = replace(SITE, bridge_lines=peers).write(folder / "old")
     new = replace(SITE, bridge_lines={**peers, "n3": lines}).write(folder / "new")
+    # A bridge called vmbr0 would show that the hosts use ifupdown2.
+    for file in folder.glob("*/*/etc/network/interfaces"):
+        file.write_text(file.read_text().replace("vmbr0", "br0"))
     return rehearse(old, new, lab=False)
 
 
