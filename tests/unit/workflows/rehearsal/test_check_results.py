@@ -50,8 +50,8 @@ def test_checks_of_a_complete_change_hold(sound):
     assert not has_failing_check(sound)
 
 
-def test_large_ping_fails_if_the_network_tool_may_reset_the_bridge(tmp_path):
-    rehearsal = raise_mtu(tmp_path, JUMBO_PORT)
+def test_large_ping_fails_if_only_one_network_tool_raises_the_port_of_a_bridge(tmp_path):
+    rehearsal = raise_mtu(tmp_path, " mtu 9000")
     assert has_failing_check(rehearsal)
     assert rehearsal.exit_code is not ExitCode.PASSED
 
