@@ -186,7 +186,7 @@ def _with_repair(
         simulation = replace(simulation, reproduction=_reproduction(failure), assumptions=kept)
     if repair is None:
         causes = tuple(((finding.cause,), finding.sites) for finding in findings)
-        repair = Repair(fix=propose(remedy, selection.change.edits).fix, variant=None, causes=causes)
+        repair = Repair(fix=propose(remedy, selection.change.edits).fix, causes=causes)
     repair = replace(repair, fix=replace(repair.fix, is_verified=False))
     return replace(simulation, repair=repair, findings=tuple(findings), doubts=())
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.ingest.edited_archives import apply_edits, has_edited_front_end
+from multicast_harness._internal.ingest.edited_archives import has_edited_front_end
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.source import Data, parse, to_data
@@ -18,10 +18,9 @@ from multicast_harness._internal.workflows.case.forecast import (
     without_guessed_snooping,
 )
 from multicast_harness._internal.workflows.case.proposals import ChosenFix
-from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import parse_snapshots
 from multicast_harness._internal.workflows.fix.model import CandidateChange
 from multicast_harness._internal.workflows.fix.search import apply_changes
-from multicast_harness._internal.workflows.planned.folder import planned_site
+from multicast_harness._internal.workflows.planned.folder import planned_site, with_loaded_edits
 from multicast_harness._internal.workflows.scenario_data import scenario_sections, variant_changes
 from multicast_harness._internal.workflows.trial import GENERATED, Edit, edited
 
@@ -48,7 +47,7 @@ def fixed_variant(
 def file_edits(fix: ChosenFix, site: Site, *, replays: bool = False) -> list[Edit]:
     """Return the edits of an imported scenario that result from writing a fix. Raises HarnessError."""
     planned = planned_site(fix.change, site)
-    _, new = parse_snapshots(*apply_edits(site, planned), lambda _name: None, from_files=())
+    new = with_loaded_edits(site, planned)
     edits = list(_differences(_imported(site, replays=replays), _imported(new, replays=replays)))
     if has_edited_front_end(site, planned):
         # The import uses the listed rules, which the front end has not generated again.

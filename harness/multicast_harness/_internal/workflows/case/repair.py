@@ -46,13 +46,12 @@ from multicast_harness._internal.workflows.trial import TimedBatch, TimeLimitErr
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Repair:
-    """A fix that works in the model, the fixed variant, and the causes that each change removes.
+    """A fix that works in the model, and the causes that each change removes.
 
-    ``variant`` is None for a fix that was made in the hosts' files instead of in a scenario.
+    ``changes`` is empty for a fix that was made in the hosts' files instead of in a scenario.
     """
 
     fix: CaseFix
-    variant: LoadedVariant | None
     causes: tuple[tuple[Keys, tuple[FaultSite, ...]], ...]
     changes: tuple[CandidateChange, ...] = ()
 
@@ -127,7 +126,7 @@ def _repair(failing: Forecast, fixed: LoadedVariant, fix: Fix) -> Repair:
     plan = failing.plan
     causes = ((removed_causes(move, plan), tuple(dict.fromkeys(changed_sites(move)))) for move in fix.moves)
     instructions = _instructions(failing, fixed, fix)
-    return Repair(fix=instructions, variant=fixed, causes=tuple(causes), changes=fix.moves)
+    return Repair(fix=instructions, causes=tuple(causes), changes=fix.moves)
 
 
 def _status(failing: Forecast) -> Status | None:

@@ -11,12 +11,14 @@ from multicast_harness._internal.errors import ExitCode, HarnessError
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.service_files import all_files
 from multicast_harness._internal.ingest.draft.progress import named_switches
+from multicast_harness._internal.ingest.edited_archives import apply_edits
 from multicast_harness._internal.ingest.file_parser import digest_of
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.output import FolderFile, check_output_folder, write_output_folder
 from multicast_harness._internal.site.changes import FilePatch, SiteChange, SwitchCommands
 from multicast_harness._internal.site.patches import apply_hunks, format_patch
 from multicast_harness._internal.workflows.change_check.inputs.fix_options import copy_profiles
+from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import parse_snapshots
 from multicast_harness._internal.workflows.change_check.inputs.written_fix import (
     COMMANDS,
     INDEX,
@@ -127,6 +129,11 @@ def planned_site(change: SiteChange, site: Site) -> Site:
         changed[stored_name(site, member)] = member.with_text(text)
     # The changed files get new names, so the results for all other files remain valid.
     return replace(with_changed_files(site, "planned", changed), parser=site.parser.copy())
+
+
+def with_loaded_edits(site: Site, planned: Site) -> Site:
+    """Return a planned site in which the edited files replace the running state that they produce."""
+    return parse_snapshots(*apply_edits(site, planned), lambda _name: None, from_files=())[1]
 
 
 def _added_file(site: Site, edit: FilePatch | SwitchCommands) -> Member:
