@@ -52,7 +52,7 @@ SUBNET = IPv4Network("10.0.44.0/24")
 FILLED = {
     *("mtu", "ttl", "mtu_before", "group", "mac", "seconds", "hundredths", "rule", "rule_undone", "chain"),
     *("count", "count_before", "vlan_before", "number", "mode", "mode_before", "acl", "match", "direction"),
-    *("edit", "edit_undone", "tool", "device", "seconds_before", "ms", "ms_before"),
+    *("edit", "edit_undone", "tool", "device", "seconds_before", "ms", "ms_before", "transport"),
 }
 """What a scenario always has where a line needs it."""
 
