@@ -6,7 +6,15 @@ import pytest
 from multicast_harness import rehearse
 from multicast_harness._internal.assumptions import AssumptionCode
 
-from support.sites.collected_sites import DOWN, INTERFACES, interfaces_file, listings, write_fix, write_site
+from support.sites.collected_sites import (
+    DOWN,
+    INTERFACES,
+    corosync_conf,
+    interfaces_file,
+    listings,
+    write_fix,
+    write_site,
+)
 
 pytestmark = [
     pytest.mark.lab,
@@ -33,3 +41,20 @@ def test_repair_passes_only_if_the_lab_starts_with_the_observed_fault(tmp_path, 
     codes = {assumption.code for assumption in result.assumptions}
     assert (AssumptionCode.START_MISMATCH in codes) == (status == "unverified")
     assert result.status == status, result.verdict
+
+
+def test_repair_of_an_mtu_is_rehearsed_although_the_ring_of_the_lab_cannot_form_before(tmp_path):
+    config = corosync_conf("udpu").replace("totem {", "totem {\n netmtu: 8982")
+    jumbo = {number: interfaces_file(number) + " mtu 9000\n" for number in (1, 2, 3)}
+    overrides = {number: {"/etc/corosync/corosync.conf": config} for number in (1, 2, 3)}
+    for number in (1, 2):
+        for command, text in listings(number).items():
+            overrides[number][command] = text.replace('"mtu": 1500', '"mtu": 9000')
+        overrides[number][INTERFACES] = jumbo[number]
+    old = write_site(tmp_path / "old", overrides=overrides)
+    new = write_fix(tmp_path / "new", {f"n3{INTERFACES}": jumbo[3]})
+
+    result = rehearse(old, new)
+
+    assert result.runbook.trial.is_rehearsed
+    assert {after for _title, _before, after in result.need_states} == {"healthy"}

@@ -10,6 +10,7 @@ from dataclasses import replace
 from itertools import combinations
 
 from multicast_harness._internal.net.protocols.firewall.packet import TCP, Direction, Packet, State
+from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.workflows.health.comparison import (
     DEVICE,
     RING,
@@ -44,6 +45,16 @@ def loses_large_packets(assessment: Assessment) -> bool:
         if link is not None and outcome.health is Health.BROKEN and outcome.mtu:
             return True
     return False
+
+
+def forms_ring(assessment: Assessment) -> bool:
+    """Return whether the daemons would form one working ring if all of them started in a state.
+
+    A running ring may survive the loss of large packets, but a new one may never finish synchronising. Only
+    kronosnet adapts to the MTU of its path.
+    """
+    adapts = assessment.state.config.transport is Transport.KNET
+    return assessment.membership.is_whole and (adapts or not loses_large_packets(assessment))
 
 
 def _connections(state: SiteState) -> Iterator[tuple[int | None, Connection]]:

@@ -20,7 +20,7 @@ from multicast_harness._internal.text import join_names
 from multicast_harness._internal.workflows.needs.assessment import NeedResult
 from multicast_harness._internal.workflows.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.needs.delivery import Health
-from multicast_harness._internal.workflows.needs.predicted_health import loses_large_packets
+from multicast_harness._internal.workflows.needs.predicted_health import forms_ring
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.procedures.ordering.candidates import (
     AlternativeProcedure,
@@ -275,8 +275,9 @@ class Rehearser:
         """Replace the predictions of a trial with the results of its run."""
         results = tuple(Observer(trial.scenario, history).results(trial.results))
         predicted_start, observed_start = trial.results[0], results[0]
-        # A running ring may survive the loss of large packets, but a new one may never finish forming.
-        may_lack_quorum = _lacks_quorum(predicted_start) or loses_large_packets(trial.scenario.assessments[0])
+        start = trial.scenario.assessments[0]
+        may_stall = start.membership.is_whole and not forms_ring(start)
+        may_lack_quorum = may_stall or _lacks_quorum(predicted_start)
         if _lacks_quorum(observed_start) and not may_lack_quorum:
             # The fault may be that of the replica, and it would excuse the harm of every step.
             failed_start = describe_failed_start(history, 0.0, observed_start.slot.end_s)

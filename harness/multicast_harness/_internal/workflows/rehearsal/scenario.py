@@ -19,6 +19,7 @@ from multicast_harness._internal.site.cluster import ClusterConfig, Transport
 from multicast_harness._internal.site.linux_commands import LinuxCommand, command
 from multicast_harness._internal.workflows.needs.assessment import Assessment
 from multicast_harness._internal.workflows.needs.delivery import Health
+from multicast_harness._internal.workflows.needs.predicted_health import forms_ring
 from multicast_harness._internal.workflows.needs.state import (
     SiteState,
     link_addresses,
@@ -380,7 +381,7 @@ class RehearsalScenario:
             step = slot.transition.step
             if step.text:
                 why = f"after: {step.text}"
-            elif assessment.membership.is_whole:
+            elif forms_ring(assessment):
                 why = "before the rollout"
             else:
                 continue  # The rollout repairs a cluster that is broken at first.

@@ -6,6 +6,7 @@ import math
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
+from multicast_harness._internal.workflows.needs.predicted_health import forms_ring
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.procedures.ordering.assessments import assessment_of, link_needs
 from multicast_harness._internal.workflows.procedures.ordering.steps import (
@@ -224,7 +225,7 @@ def _settling_s(transition: StepTransition, phases: Sequence[TransientPhase]) ->
         phase_ends_s = [phase.until_s + negotiation_s(phase, after) for phase in phases]
         outage_s = max(phase_ends_s, default=0.0)
         settling_s = max(settling_s, new_ring_s(before), new_ring_s(after)) + outage_s
-    if not assessment_of(before).membership.is_whole:  # The partitions may need to merge.
+    if not forms_ring(assessment_of(before)):  # The partitions may need to merge.
         settling_s += new_ring_s(after) + _device_vote_s(after)
     return settling_s
 

@@ -20,6 +20,7 @@ from multicast_harness._internal.workflows.change_check.report import ChangeRepo
 from multicast_harness._internal.workflows.needs.cablings.doubts import CablingDoubt
 from multicast_harness._internal.workflows.needs.catalogue import QUORUM
 from multicast_harness._internal.workflows.needs.delivery import Health
+from multicast_harness._internal.workflows.needs.predicted_health import forms_ring
 from multicast_harness._internal.workflows.needs.state import SiteState
 from multicast_harness._internal.workflows.procedures.ordering.assessments import assessment_of
 from multicast_harness._internal.workflows.procedures.ordering.differences import with_resolved_names
@@ -278,8 +279,9 @@ def _why_fencing_is_derived(rollout: Rollout, backend: str) -> str:
         return _NO_REPLICA
     if backend != backends.VIRTUAL:
         return "the kernel for virtual time is not built"
-    if not assessment_of(start).membership.is_whole:
-        return "a node is cut off before the rollout"
+    if not forms_ring(assessment := assessment_of(start)):
+        fault = "the ring loses large packets" if assessment.membership.is_whole else "a node is cut off"
+        return f"{fault} before the rollout"
     return ""
 
 
