@@ -25,6 +25,9 @@ def raise_mtu(folder, lines):
     peers = dict.fromkeys(("n1", "n2"), f" mtu 9000\n{JUMBO_PORT}")
     old = replace(SITE, bridge_lines=peers).write(folder / "old")
     new = replace(SITE, bridge_lines={**peers, "n3": lines}).write(folder / "new")
+    # A bridge called vmbr0 would show that the hosts use ifupdown2.
+    for file in folder.glob("*/*/etc/network/interfaces"):
+        file.write_text(file.read_text().replace("vmbr0", "br0"))
     return rehearse(old, new, lab=False)
 
 
@@ -47,8 +50,8 @@ def test_checks_of_a_complete_change_hold(sound):
     assert not has_failing_check(sound)
 
 
-def test_large_ping_fails_if_the_network_tool_may_reset_the_bridge(tmp_path):
-    rehearsal = raise_mtu(tmp_path, JUMBO_PORT)
+def test_large_ping_fails_if_only_one_network_tool_raises_the_port_of_a_bridge(tmp_path):
+    rehearsal = raise_mtu(tmp_path, " mtu 9000")
     assert has_failing_check(rehearsal)
     assert rehearsal.exit_code is not ExitCode.PASSED
 
