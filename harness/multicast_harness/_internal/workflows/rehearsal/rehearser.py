@@ -277,7 +277,8 @@ class Rehearser:
         predicted_start, observed_start = trial.results[0], results[0]
         start = trial.scenario.assessments[0]
         may_stall = start.membership.is_whole and not forms_ring(start)
-        may_lack_quorum = may_stall or _lacks_quorum(predicted_start)
+        # A stalled start excuses every node, so it must not replace the prediction of a harmful step.
+        may_lack_quorum = (may_stall and trial.harmful_step is None) or _lacks_quorum(predicted_start)
         if _lacks_quorum(observed_start) and not may_lack_quorum:
             # The fault may be that of the replica, and it would excuse the harm of every step.
             failed_start = describe_failed_start(history, 0.0, observed_start.slot.end_s)
