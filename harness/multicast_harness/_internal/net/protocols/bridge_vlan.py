@@ -162,9 +162,6 @@ class BridgeVlan(SnoopingSwitch):
         if query.group is None and self._election.accepts(read.source, now):
             self._querier_vlan = self._observed_vlan
             self._last_query = (port, read.source, now)
-            if self._election.won and not self._config.vlan_snooping:
-                # The kernel floods again whenever a query starts its other querier timer.
-                self._forwarding.repeat_grace_period()
         return super()._learn_from_query(port, read, query, now)
 
     def _update_mode(self, now: float, response_s: float | None = None) -> list[Effect]:

@@ -376,6 +376,9 @@ class SnoopingSwitch:
         effects: list[Effect] = []
         source, heeded = read.source, self._querier is None or self._querier.accepts_query(read)
         of_querier = query.group is None and heeded and self._election.accepts(source, now)
+        is_linux_bridge = self._config.elected_querier_only or not self._config.vlan_snooping
+        if of_querier and self._election.won and is_linux_bridge:
+            self._forwarding.repeat_grace_period()  # The kernel floods whenever another querier takes over.
         if of_querier or not self._config.elected_querier_only:
             if self._config.learn_router_from_zero or not source.is_unspecified:
                 until_s = deadline_after(now, self._config.router_port_interval_s)
