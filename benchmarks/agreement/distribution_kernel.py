@@ -1,4 +1,4 @@
-"""Run the commands of the README and the tutorial on the netns backend in a distribution's kernel.
+"""Run the commands of the README and the guides on the netns backend in a distribution's kernel.
 
 python -m benchmarks.agreement.distribution_kernel [--package FOLDER] [--keep FOLDER] [CASE ...]
 
