@@ -207,7 +207,8 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
     },
     "diagnostics.diagnosis.findings": {
         "Found": "RuleFinding",
-        "MOST_NAMES": "MAX_NAMES",
+        "MAX_NAMES": "diagnostics.diagnosis.names:MAX_NAMES",
+        "MOST_NAMES": "diagnostics.diagnosis.names:MAX_NAMES",
         "found": "make_finding",
         "names": "join_names",
         "of_pairs": "facts_of_pairs",

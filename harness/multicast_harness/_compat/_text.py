@@ -25,7 +25,7 @@ from multicast_harness._internal.analysis.verdicts.model import Matrix
 from multicast_harness._internal.analysis.verdicts.pairs import Selection, Violation
 from multicast_harness._internal.diagnostics.diagnosis.causes import Cause
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import ProbePair
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.rules import Weight
 from multicast_harness._internal.net.protocols.firewall.packet import Direction
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from dataclasses import fields, is_dataclass, replace
 from functools import cache, lru_cache
-from ipaddress import IPv6Address
+from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import Any, TypeVar
 
 _T = TypeVar("_T")
@@ -62,3 +62,11 @@ def with_canonical_addresses(value: _T) -> _T:
             if (new := with_canonical_addresses(old)) != old:
                 result = replace(result, **{name: new})
     return result  # type: ignore[no-any-return]  # each branch keeps the type
+
+
+def parse_ip_address(text: str) -> tuple[IPv4Address | IPv6Address, ...]:
+    """Parse text as an IP address. Return a tuple with that address, or an empty tuple if it is invalid."""
+    try:
+        return (ip_address(canonical_address(text)),)
+    except ValueError:
+        return ()

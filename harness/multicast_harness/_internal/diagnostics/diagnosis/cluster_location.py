@@ -9,9 +9,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
-from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, ip_interface
+from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_interface
 
-from multicast_harness._internal.diagnostics.diagnosis.canonical import canonical_address
+from multicast_harness._internal.diagnostics.diagnosis.canonical import parse_ip_address
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import Interface
 from multicast_harness._internal.diagnostics.diagnosis.facts import (
     ClusterSeen,
@@ -28,14 +28,6 @@ Network = IPv4Network | IPv6Network
 
 _TAGGED = re.compile(r"^(?:vlan|[\w-]+(?:\.|v))0*(?P<vlan>[1-9]\d{0,3})$")
 """Matches tagged interface names such as eth0.30, vlan30 and vmbr0v30."""
-
-
-def parse_ip_address(text: str) -> tuple[Address, ...]:
-    """Parse text as an IP address. Return a tuple with that address, or an empty tuple if it is invalid."""
-    try:
-        return (ip_address(canonical_address(text)),)
-    except ValueError:
-        return ()
 
 
 def cluster_host_addresses(facts: Iterable[Fact]) -> tuple[HostAddress, ...]:

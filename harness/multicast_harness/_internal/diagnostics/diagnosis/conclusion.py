@@ -17,7 +17,7 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     PeerSilent,
     ProbeFigures,
 )
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.patterns import LossShape
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.delivery_findings import (
     describe_slow_multicast,

@@ -17,7 +17,8 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     HostFilter,
     ProbeFigures,
 )
-from multicast_harness._internal.diagnostics.diagnosis.findings import MAX_NAMES, RuleFinding, join_names
+from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding
+from multicast_harness._internal.diagnostics.diagnosis.names import MAX_NAMES, join_names
 from multicast_harness._internal.diagnostics.diagnosis.persistence import find_outlasting_failure
 from multicast_harness._internal.diagnostics.diagnosis.placeholders import with_real_names
 from multicast_harness._internal.diagnostics.diagnosis.ranking import cited_facts, rank

@@ -11,12 +11,14 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import TypeVar, cast
 
-from multicast_harness._internal.diagnostics.diagnosis.canonical import with_canonical_addresses
+from multicast_harness._internal.diagnostics.diagnosis.canonical import (
+    parse_ip_address,
+    with_canonical_addresses,
+)
 from multicast_harness._internal.diagnostics.diagnosis.cluster_location import (
     cluster_host_addresses,
     cluster_vlans,
     network_of,
-    parse_ip_address,
 )
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.log_context import LogContext
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import (

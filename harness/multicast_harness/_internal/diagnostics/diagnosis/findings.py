@@ -9,9 +9,8 @@ from typing import TypedDict, Unpack
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import ProbePair
 from multicast_harness._internal.diagnostics.diagnosis.facts import Fact
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.text import describe_paths
-
-MAX_NAMES = 4
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -58,14 +57,6 @@ def make_finding(text: str, facts: Iterable[Fact], **details: Unpack[_Details]) 
 def facts_of_pairs(pairs: Sequence[ProbePair]) -> tuple[Fact, ...]:
     """Return the unicast and multicast statistics of all the given probe results, as facts."""
     return tuple(fact for pair in pairs for fact in pair.facts)
-
-
-def join_names(words: Iterable[str]) -> str:
-    """Join names into a list for use in a sentence, removing duplicates and abbreviating long lists."""
-    unique = [word for word in dict.fromkeys(words) if word]
-    if len(unique) > MAX_NAMES:
-        return f"{', '.join(unique[: MAX_NAMES - 1])} and {len(unique) - MAX_NAMES + 1} more"
-    return ", ".join(unique[:-1]) + (" and " if len(unique) > 1 else "") + (unique[-1] if unique else "")
 
 
 def format_path(pairs: Sequence[ProbePair]) -> str:

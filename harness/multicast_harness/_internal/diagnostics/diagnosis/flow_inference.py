@@ -7,8 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
-from multicast_harness._internal.diagnostics.diagnosis.canonical import canonical_address
-from multicast_harness._internal.diagnostics.diagnosis.cluster_location import parse_ip_address
+from multicast_harness._internal.diagnostics.diagnosis.canonical import canonical_address, parse_ip_address
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.firewall import DropLogged
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.flows import (
     FlowSpecified,

@@ -32,11 +32,12 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     Snooping,
     Totem,
 )
-from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names
+from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding
 from multicast_harness._internal.diagnostics.diagnosis.graded_findings import Graded
 from multicast_harness._internal.diagnostics.diagnosis.incidents.current_state import (
     degraded_status,
 )
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
 from multicast_harness._internal.diagnostics.diagnosis.topics.corosync.corosync_findings import (
     agreeing_configurations,

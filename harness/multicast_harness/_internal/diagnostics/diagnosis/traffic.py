@@ -10,8 +10,7 @@ from ipaddress import ip_interface
 from itertools import islice
 from typing import TypeVar
 
-from multicast_harness._internal.diagnostics.diagnosis.canonical import canonical_address
-from multicast_harness._internal.diagnostics.diagnosis.cluster_location import parse_ip_address
+from multicast_harness._internal.diagnostics.diagnosis.canonical import canonical_address, parse_ip_address
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import (
     COROSYNC_PORT,
     QNETD_PORT,

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from ipaddress import ip_interface
 
-from multicast_harness._internal.diagnostics.diagnosis.cluster_location import parse_ip_address
+from multicast_harness._internal.diagnostics.diagnosis.canonical import parse_ip_address
 from multicast_harness._internal.diagnostics.diagnosis.corosync_settings import corosync_settings
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import ConfiguredInterface
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import (

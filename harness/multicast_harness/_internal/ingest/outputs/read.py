@@ -22,7 +22,7 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     Place,
     ProbeFigures,
 )
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
 from multicast_harness._internal.ingest.outputs import embedded_configs
 from multicast_harness._internal.ingest.outputs.base.commands import is_unknown_command, normalise_command

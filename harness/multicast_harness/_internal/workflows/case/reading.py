@@ -17,10 +17,10 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
 )
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import NodeLog
 from multicast_harness._internal.diagnostics.diagnosis.facts import ClusterLink, ClusterSeen, Fact, Place
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
 from multicast_harness._internal.diagnostics.diagnosis.formatting import cause_data, fact_data
 from multicast_harness._internal.diagnostics.diagnosis.incidents.current_state import latest_status
 from multicast_harness._internal.diagnostics.diagnosis.incidents.types import Timeline
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
 from multicast_harness._internal.diagnostics.diagnosis.review.health import shows_health
 from multicast_harness._internal.diagnostics.diagnosis.review.leads import find_leads, next_check

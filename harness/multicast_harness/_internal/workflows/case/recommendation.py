@@ -11,7 +11,7 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactInd
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.disable_reasons import DISABLE_REASONS
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.switch_state import PortState
 from multicast_harness._internal.diagnostics.diagnosis.facts import HostFilter
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.firewall_advice import advise
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.flows import HostFlow, filtered_flows
 from multicast_harness._internal.diagnostics.diagnosis.topics.ports.status_findings import failed_ports

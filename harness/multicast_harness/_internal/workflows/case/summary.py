@@ -11,8 +11,8 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import K
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.log_context import Severity
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import EventKind, LogEvent
 from multicast_harness._internal.diagnostics.diagnosis.facts import ClusterLink, ClusterSeen, TotemLogged
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
 from multicast_harness._internal.diagnostics.diagnosis.incidents.types import Timeline
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.ranking import cited_facts, is_strong
 from multicast_harness._internal.diagnostics.diagnosis.topics.pacemaker.resource_findings import states_reason
 from multicast_harness._internal.diagnostics.diagnosis.topics.simulation import ModelFinding

@@ -7,7 +7,7 @@ from enum import Enum
 from typing import ClassVar
 
 from multicast_harness._internal.diagnostics.diagnosis.facts import DescribedFact
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 
 PACEMAKER_DAEMONS = (
     *("pacemakerd", "pacemaker-controld", "pacemaker-schedulerd", "pacemaker-fenced"),

@@ -25,7 +25,7 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
 )
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import COROSYNC_PORT
 from multicast_harness._internal.diagnostics.diagnosis.facts import Fact, Pinged
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.ranking import cited_facts
 from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import cluster_paths

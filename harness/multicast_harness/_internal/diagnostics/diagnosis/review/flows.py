@@ -9,8 +9,8 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.firewall impor
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.flows import MembershipList
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import RouteTable, UdpSocket
 from multicast_harness._internal.diagnostics.diagnosis.facts import Fact, Filtered, HostFilter
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
 from multicast_harness._internal.diagnostics.diagnosis.flow_inference import is_housekeeping
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.flows import reply_flow
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.host_firewall import host_firewalls

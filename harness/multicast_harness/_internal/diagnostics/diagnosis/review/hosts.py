@@ -13,7 +13,7 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
 )
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import CorosyncVersion
 from multicast_harness._internal.diagnostics.diagnosis.facts import Fact
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.configured_state import deviations
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import (

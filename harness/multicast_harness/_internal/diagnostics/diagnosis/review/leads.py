@@ -23,9 +23,9 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
 )
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import LogEvent, classify_event
 from multicast_harness._internal.diagnostics.diagnosis.facts import ClusterSeen, Fact
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
 from multicast_harness._internal.diagnostics.diagnosis.graded_findings import shell
 from multicast_harness._internal.diagnostics.diagnosis.incidents.text import name_node
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.review.degradation import find_degradations
 from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
 

@@ -17,7 +17,7 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     QuerierSeen,
     Snooping,
 )
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
 from multicast_harness._internal.diagnostics.diagnosis.review.health import shows_all_members
 from multicast_harness._internal.diagnostics.diagnosis.traffic import MAX_FLOWS

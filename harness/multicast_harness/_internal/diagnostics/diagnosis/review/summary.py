@@ -19,8 +19,8 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
     QuorumDevice,
 )
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import NodeLog
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
 from multicast_harness._internal.diagnostics.diagnosis.incidents.context import find_activities
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.patterns import (
     MEMBERSHIP_S,
 )

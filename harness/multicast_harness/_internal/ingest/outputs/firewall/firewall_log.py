@@ -12,7 +12,7 @@ import re
 from dataclasses import dataclass, replace
 from ipaddress import ip_address
 
-from multicast_harness._internal.diagnostics.diagnosis.cluster_location import parse_ip_address
+from multicast_harness._internal.diagnostics.diagnosis.canonical import parse_ip_address
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.firewall import DropLogged
 from multicast_harness._internal.diagnostics.diagnosis.facts import Family, Filtered, HostFilter
 from multicast_harness._internal.diagnostics.diagnosis.flow_inference import is_group

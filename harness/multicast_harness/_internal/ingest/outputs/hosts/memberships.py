@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from functools import partial
 from ipaddress import IPv4Address, IPv6Address
 
-from multicast_harness._internal.diagnostics.diagnosis.cluster_location import parse_ip_address
+from multicast_harness._internal.diagnostics.diagnosis.canonical import parse_ip_address
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.flows import MembershipList
 from multicast_harness._internal.diagnostics.diagnosis.facts import GroupJoined
 from multicast_harness._internal.diagnostics.diagnosis.flow_inference import LINK_LOCAL

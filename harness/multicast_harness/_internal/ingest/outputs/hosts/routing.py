@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 
-from multicast_harness._internal.diagnostics.diagnosis.cluster_location import parse_ip_address
+from multicast_harness._internal.diagnostics.diagnosis.canonical import parse_ip_address
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.flows import MulticastRoute
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
     LinkMode,

@@ -13,7 +13,7 @@ from functools import partial
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.ports import ActiveLag
 from multicast_harness._internal.diagnostics.diagnosis.facts import PortProblem, PortRestriction
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness._internal.ingest.outputs.base.text import Line
 

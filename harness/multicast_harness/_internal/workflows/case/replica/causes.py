@@ -14,7 +14,7 @@ from multicast_harness._internal.diagnostics.diagnosis.cause_types import (
 )
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.experiments import ResetSetting
 from multicast_harness._internal.diagnostics.diagnosis.facts import Place
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
 from multicast_harness._internal.terminal import replace_unprintable
 from multicast_harness._internal.workflows.case.attribution import changed_sites

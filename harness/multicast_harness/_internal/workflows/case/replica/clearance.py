@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.diagnostics.diagnosis.facts import Place
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.errors import ExitCode, HarnessError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.reporting.case import ReplicaReport, ReplicaStatus

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.engine.netns.replica.trial import Observation
 from multicast_harness._internal.engine.netns.workloads.paths import Path
 from multicast_harness._internal.reporting.case import ReplicaStatus

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import Cause
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.reporting.case import CaseFix, FixStep

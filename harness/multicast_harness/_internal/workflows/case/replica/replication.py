@@ -13,7 +13,7 @@ from multicast_harness._internal.diagnostics.diagnosis.cause_types import (
     Cause,
     Level,
 )
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.configured_state import missing_adapters
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.delivery_findings import (
     find_cluster_loss_before_expiry,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.engine.netns.workloads.paths import Path
 from multicast_harness._internal.net.protocols.firewall.conditions import Field, simple_conditions
 from multicast_harness._internal.net.protocols.firewall.rules import Action

@@ -6,7 +6,7 @@ import re
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.engine.netns.workloads.paths import Path
 from multicast_harness._internal.ingest.configs.linux.compiled_rules import CompiledRule
 from multicast_harness._internal.ingest.configs.linux.proxmox_files import (

@@ -8,8 +8,9 @@ from multicast_harness._internal.diagnostics.diagnosis.advice import absent_node
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.facts import ClusterLink, ClusterSeen
-from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names, make_finding
+from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, make_finding
 from multicast_harness._internal.diagnostics.diagnosis.incidents.current_state import latest_status
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 
 
 def find_missing_nodes(case: FactIndex) -> RuleFinding | None:

@@ -6,18 +6,20 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import pairwise
 
+from multicast_harness._internal.diagnostics.diagnosis.canonical import parse_ip_address
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnostics.diagnosis.cluster_location import Address, parse_ip_address
+from multicast_harness._internal.diagnostics.diagnosis.cluster_location import Address
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import EventKind
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import CorosyncSettings
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import LogEvent
-from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names, make_finding
+from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, make_finding
 from multicast_harness._internal.diagnostics.diagnosis.graded_findings import Graded
 from multicast_harness._internal.diagnostics.diagnosis.incidents.current_state import (
     is_whole_now,
     latest_status,
 )
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.topics.corosync.log_findings import find_bad_packets
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_state import host_states
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.quality_findings import latency_weight

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 
-from multicast_harness._internal.diagnostics.diagnosis.cluster_location import parse_ip_address
+from multicast_harness._internal.diagnostics.diagnosis.canonical import parse_ip_address
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import CorosyncSettings, KnetLink
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.pacemaker import PacemakerView
@@ -14,11 +14,11 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     Fact,
     TotemSettings,
 )
-from multicast_harness._internal.diagnostics.diagnosis.findings import join_names
 from multicast_harness._internal.diagnostics.diagnosis.incidents.current_state import (
     SAME_STATE_S,
     latest_status,
 )
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
 from multicast_harness._internal.diagnostics.diagnosis.topics.vrrp.state import inoperable_routers
 

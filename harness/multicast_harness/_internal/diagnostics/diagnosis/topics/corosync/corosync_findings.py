@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 
+from multicast_harness._internal.diagnostics.diagnosis.canonical import parse_ip_address
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnostics.diagnosis.cluster_location import parse_ip_address
 from multicast_harness._internal.diagnostics.diagnosis.corosync_settings import (
     canonical_settings,
     compare_settings,
@@ -32,9 +32,10 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     Fact,
     GroupJoined,
 )
-from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names, make_finding
+from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, make_finding
 from multicast_harness._internal.diagnostics.diagnosis.graded_findings import Graded, shell
 from multicast_harness._internal.diagnostics.diagnosis.incidents.text import name_node
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.review.health import shows_all_members
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import (

@@ -5,9 +5,10 @@ from __future__ import annotations
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import EventKind
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import CorosyncSettings, QuorumDevice
-from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names
+from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding
 from multicast_harness._internal.diagnostics.diagnosis.incidents.current_state import latest_status
 from multicast_harness._internal.diagnostics.diagnosis.incidents.types import Incident
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 
 _TIE_BREAKERS = ("quorum.two_node", "quorum.auto_tie_breaker")
 

@@ -13,7 +13,8 @@ from dataclasses import dataclass, replace
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.firewall import FirewallRules, FirewallZone
 from multicast_harness._internal.diagnostics.diagnosis.facts import Family, Filtered, HostFilter
-from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names
+from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.flows import (
     EPHEMERAL_PORT,
     HostFlow,

@@ -9,8 +9,9 @@ from dataclasses import replace
 from functools import partial
 from itertools import pairwise
 
+from multicast_harness._internal.diagnostics.diagnosis.canonical import parse_ip_address
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnostics.diagnosis.cluster_location import network_of, parse_ip_address
+from multicast_harness._internal.diagnostics.diagnosis.cluster_location import network_of
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.firewall import DropLogged
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import UdpSocket
@@ -23,8 +24,9 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     KernelSetting,
     Totem,
 )
-from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names, make_finding
+from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, make_finding
 from multicast_harness._internal.diagnostics.diagnosis.flow_inference import application_ports
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Find
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.firewall_advice import (

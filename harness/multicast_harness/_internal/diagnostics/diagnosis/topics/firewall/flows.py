@@ -7,10 +7,10 @@ from dataclasses import dataclass, replace
 from enum import Enum
 from ipaddress import IPv6Address
 
+from multicast_harness._internal.diagnostics.diagnosis.canonical import parse_ip_address
 from multicast_harness._internal.diagnostics.diagnosis.cluster_location import (
     cluster_host_addresses,
     network_of,
-    parse_ip_address,
 )
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import COROSYNC_PORT, ConfiguredLink

@@ -12,8 +12,9 @@ from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultS
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import ConfiguredInterface, Interface
 from multicast_harness._internal.diagnostics.diagnosis.facts import Fact
-from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names
+from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding
 from multicast_harness._internal.diagnostics.diagnosis.graded_findings import Check, Graded, by_health, shell
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import cluster_paths
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_state import HostState, host_states

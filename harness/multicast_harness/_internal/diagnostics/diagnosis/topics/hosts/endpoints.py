@@ -7,7 +7,8 @@ from dataclasses import dataclass
 from functools import cached_property
 from ipaddress import ip_address, ip_network
 
-from multicast_harness._internal.diagnostics.diagnosis.cluster_location import network_of, parse_ip_address
+from multicast_harness._internal.diagnostics.diagnosis.canonical import parse_ip_address
+from multicast_harness._internal.diagnostics.diagnosis.cluster_location import network_of
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.firewall import FirewallRules
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.flows import (

@@ -7,8 +7,9 @@ from dataclasses import dataclass
 from enum import Enum, auto
 from ipaddress import ip_interface
 
+from multicast_harness._internal.diagnostics.diagnosis.canonical import parse_ip_address
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnostics.diagnosis.cluster_location import Address, parse_ip_address
+from multicast_harness._internal.diagnostics.diagnosis.cluster_location import Address
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
     CorosyncUnreachable,

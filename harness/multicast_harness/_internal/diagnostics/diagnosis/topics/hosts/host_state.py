@@ -8,7 +8,8 @@ from functools import cached_property
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface, ip_network
 from typing import TypeVar
 
-from multicast_harness._internal.diagnostics.diagnosis.cluster_location import Address, parse_ip_address
+from multicast_harness._internal.diagnostics.diagnosis.canonical import parse_ip_address
+from multicast_harness._internal.diagnostics.diagnosis.cluster_location import Address
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
     Bond,

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.facts import HostAddress, InterfaceMtu, TotemSettings
-from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names, make_finding
+from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, make_finding
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.flows import cluster_interfaces
 from multicast_harness._internal.site.infiniband import (
     MAX_MULTICAST_MTU,

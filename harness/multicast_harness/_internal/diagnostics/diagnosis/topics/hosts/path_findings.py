@@ -15,8 +15,9 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
     LinkMode,
 )
 from multicast_harness._internal.diagnostics.diagnosis.facts import Fact
-from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names
+from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding
 from multicast_harness._internal.diagnostics.diagnosis.graded_findings import Graded, by_health, shell
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import (
     ClusterPath,

@@ -28,9 +28,10 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import
     MAX_KNET_OVERHEAD,
 )
 from multicast_harness._internal.diagnostics.diagnosis.facts import ClusterSeen, Fact, Pinged, TotemSettings
-from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names, make_finding
+from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, make_finding
 from multicast_harness._internal.diagnostics.diagnosis.graded_findings import Graded, shell
 from multicast_harness._internal.diagnostics.diagnosis.incidents.types import LinkOutage
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
 from multicast_harness._internal.diagnostics.diagnosis.topics.corosync.log_findings import (
     cite,

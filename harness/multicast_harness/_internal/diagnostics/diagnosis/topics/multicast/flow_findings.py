@@ -6,13 +6,13 @@ from collections.abc import Callable, Container, Iterable, Iterator
 from dataclasses import replace
 from ipaddress import ip_address
 
+from multicast_harness._internal.diagnostics.diagnosis.canonical import parse_ip_address
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnostics.diagnosis.cluster_location import parse_ip_address
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.flows import MembershipList, MulticastRoute
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import RouteLookup, UdpSocket
 from multicast_harness._internal.diagnostics.diagnosis.facts import Fact, GroupJoined, HostAddress
-from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names
+from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding
 from multicast_harness._internal.diagnostics.diagnosis.flow_inference import (
     LINK_LOCAL,
     WILDCARDS,
@@ -20,6 +20,7 @@ from multicast_harness._internal.diagnostics.diagnosis.flow_inference import (
     is_group,
 )
 from multicast_harness._internal.diagnostics.diagnosis.graded_findings import Check, Graded, shell
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.host_firewall import host_firewalls
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.endpoints import Endpoint, flow_endpoints

@@ -28,7 +28,8 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     TotemSettings,
     TunnelGroup,
 )
-from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names, make_finding
+from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, make_finding
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.firewall_advice import with_advice
 from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.firewalls import (
     drops_cluster_traffic,

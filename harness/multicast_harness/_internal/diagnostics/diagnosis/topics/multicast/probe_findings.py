@@ -15,9 +15,9 @@ from multicast_harness._internal.diagnostics.diagnosis.findings import (
     facts_of_pairs,
     format_path,
     format_transition_time,
-    join_names,
     make_finding,
 )
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.patterns import (
     DOMINANT_LOSS_RATIO,
     EXPIRY_RANGE_S,

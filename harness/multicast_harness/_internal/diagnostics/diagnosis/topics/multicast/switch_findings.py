@@ -17,8 +17,9 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     TableOverflow,
     TrunkLacks,
 )
-from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names, make_finding
+from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, make_finding
 from multicast_harness._internal.diagnostics.diagnosis.incidents.current_state import starved_nodes
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import (
     cluster_paths,
     has_known_path,

@@ -16,9 +16,10 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.pacemaker impo
     PacemakerProblem,
     PacemakerState,
 )
-from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names, make_finding
+from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, make_finding
 from multicast_harness._internal.diagnostics.diagnosis.incidents.current_state import latest_status
 from multicast_harness._internal.diagnostics.diagnosis.incidents.text import name_nodes
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Find
 from multicast_harness._internal.diagnostics.diagnosis.topics.corosync.log_findings import describe
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import stopped_hosts

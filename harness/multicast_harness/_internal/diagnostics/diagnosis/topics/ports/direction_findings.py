@@ -9,8 +9,9 @@ from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultS
 from multicast_harness._internal.diagnostics.diagnosis.cluster_ports import ClusterPorts
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import KnetLink
-from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names
+from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding
 from multicast_harness._internal.diagnostics.diagnosis.graded_findings import shell
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import ring_paths
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import (
     Delivery,

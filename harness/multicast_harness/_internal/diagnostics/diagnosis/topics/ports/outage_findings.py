@@ -16,7 +16,7 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactInd
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import EventKind
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.switch_state import PortState, SwitchEvent
 from multicast_harness._internal.diagnostics.diagnosis.facts import Fact
-from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names
+from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding
 from multicast_harness._internal.diagnostics.diagnosis.graded_findings import Graded
 from multicast_harness._internal.diagnostics.diagnosis.incidents.context import onset_time
 from multicast_harness._internal.diagnostics.diagnosis.incidents.querier_absence import find_querier_absence
@@ -40,6 +40,7 @@ from multicast_harness._internal.diagnostics.diagnosis.incidents.switch_triggers
 )
 from multicast_harness._internal.diagnostics.diagnosis.incidents.text import format_duration
 from multicast_harness._internal.diagnostics.diagnosis.incidents.types import Incident
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.rule_types import Weight
 from multicast_harness._internal.diagnostics.diagnosis.topics.hosts import log_host_findings as host_logs
 from multicast_harness._internal.site.port_index import member_vlans

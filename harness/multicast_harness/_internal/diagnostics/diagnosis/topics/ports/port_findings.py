@@ -9,8 +9,8 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from ipaddress import IPv4Network
 
+from multicast_harness._internal.diagnostics.diagnosis.canonical import parse_ip_address
 from multicast_harness._internal.diagnostics.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnostics.diagnosis.cluster_location import parse_ip_address
 from multicast_harness._internal.diagnostics.diagnosis.cluster_ports import ClusterPorts, may_carry
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.facts import (
@@ -23,7 +23,8 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     TotemSettings,
     TrunkLacks,
 )
-from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names, make_finding
+from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, make_finding
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.patterns import EXPIRY_RANGE_S
 from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
 from multicast_harness._internal.diagnostics.diagnosis.topics.multicast.switch_findings import (

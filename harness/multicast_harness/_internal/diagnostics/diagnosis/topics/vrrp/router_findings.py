@@ -9,8 +9,9 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactInd
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import ServiceState
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import EventKind, LogEvent
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import VrrpInUse
-from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, join_names, make_finding
+from multicast_harness._internal.diagnostics.diagnosis.findings import RuleFinding, make_finding
 from multicast_harness._internal.diagnostics.diagnosis.incidents.text import name_nodes
+from multicast_harness._internal.diagnostics.diagnosis.names import join_names
 from multicast_harness._internal.diagnostics.diagnosis.topics.corosync.log_findings import Findings, describe
 from multicast_harness._internal.diagnostics.diagnosis.topics.vrrp.outages import DAY_S, recent_events
 from multicast_harness._internal.diagnostics.diagnosis.topics.vrrp.state import VirtualAddresses, final_roles

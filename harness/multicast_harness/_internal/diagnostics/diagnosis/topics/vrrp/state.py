@@ -6,7 +6,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 from ipaddress import ip_interface, ip_network
 
-from multicast_harness._internal.diagnostics.diagnosis.cluster_location import Address, parse_ip_address
+from multicast_harness._internal.diagnostics.diagnosis.canonical import parse_ip_address
+from multicast_harness._internal.diagnostics.diagnosis.cluster_location import Address
 from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import ServiceState
 from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import EventKind, LogEvent
