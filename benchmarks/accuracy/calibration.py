@@ -31,7 +31,7 @@ from pathlib import Path
 from random import Random
 
 from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.workflows.calibration.inference import Finding, infer
+from multicast_harness._internal.testing.calibration.inference import Finding, infer
 
 from benchmarks.accuracy.calibration_cases import scenarios
 from benchmarks.accuracy.calibration_cases.switches import KINDS, RandomSwitch

@@ -38,7 +38,7 @@ from multicast_harness._internal.scenario.source import (
     put,
     to_data,
 )
-from multicast_harness._internal.workflows.fix.search import SearchResult, apply_changes, find_fixes
+from multicast_harness._internal.search.fix.search import SearchResult, apply_changes, find_fixes
 
 FOLDER = Path(__file__).parents[2] / "scenarios"
 Place = tuple[str, ...]

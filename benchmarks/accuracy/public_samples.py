@@ -27,7 +27,7 @@ from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 from pathlib import Path
 
-from multicast_harness._internal.diagnostics.diagnosis.facts import Fact
+from multicast_harness._internal.facts import Fact
 from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput
 from multicast_harness._internal.ingest.outputs.read import read
 

@@ -19,8 +19,8 @@ from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.engine.batch.dask_cluster import Cluster
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.workflows.what_if.answer import Row, answers
-from multicast_harness._internal.workflows.what_if.question import Question, read_axes
+from multicast_harness._internal.testing.what_if.answer import Row, answers
+from multicast_harness._internal.testing.what_if.question import Question, read_axes
 
 from support.processes.dask_cluster import dask_cluster
 

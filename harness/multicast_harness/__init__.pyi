@@ -14,6 +14,9 @@ from multicast_harness._internal.api.scenarios import load_scenario, predict, ru
 from multicast_harness._internal.api.searching import replay_faults, search_faults
 from multicast_harness._internal.api.writing import write_fix
 from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.case.run import Case
+from multicast_harness._internal.changes.change_check.report import ChangeReport
+from multicast_harness._internal.changes.planned.folder import UnwritableFixError, WrittenFix
 from multicast_harness._internal.engine.common.base import Backend
 from multicast_harness._internal.engine.common.programs import ProgramStartError
 from multicast_harness._internal.engine.netns import NetnsBackend
@@ -32,19 +35,16 @@ from multicast_harness._internal.errors import (
 from multicast_harness._internal.plan.build import build, build_all
 from multicast_harness._internal.plan.live_steps import StepError
 from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.rollouts.rehearsal.result import Rehearsal
 from multicast_harness._internal.scenario.loader import LoadedVariant, load
+from multicast_harness._internal.search.audit.model import AuditResult
+from multicast_harness._internal.search.faults.loop import Budget
+from multicast_harness._internal.search.faults.nemesis import Nemesis
+from multicast_harness._internal.search.faults.result import SearchFailure, SearchResult
+from multicast_harness._internal.search.faults.space import Faults
+from multicast_harness._internal.search.fix.result import FixResult
 from multicast_harness._internal.site.changes import SiteChange
-from multicast_harness._internal.workflows.audit.model import AuditResult
-from multicast_harness._internal.workflows.case.run import Case
-from multicast_harness._internal.workflows.change_check.report import ChangeReport
-from multicast_harness._internal.workflows.fix.result import FixResult
-from multicast_harness._internal.workflows.planned.folder import UnwritableFixError, WrittenFix
-from multicast_harness._internal.workflows.rehearsal.result import Rehearsal
-from multicast_harness._internal.workflows.search.loop import Budget
-from multicast_harness._internal.workflows.search.nemesis import Nemesis
-from multicast_harness._internal.workflows.search.result import SearchFailure, SearchResult
-from multicast_harness._internal.workflows.search.space import Faults
-from multicast_harness._internal.workflows.testing import Lab, LabFailure, Node, OutputLine, Program, open_lab
+from multicast_harness._internal.testing.fixture import Lab, LabFailure, Node, OutputLine, Program, open_lab
 
 __version__: str
 __all__ = [

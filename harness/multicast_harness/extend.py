@@ -5,9 +5,9 @@ The guide "Extending the harness" has an example of each.
 
 from multicast_harness._internal.analysis.observations.model import Arrived, Membership, Sent
 from multicast_harness._internal.analysis.observations.schedule import first_due
-from multicast_harness._internal.diagnostics.diagnosis.facts import Family, QuerierSeen
 from multicast_harness._internal.engine.common.base import Backend
 from multicast_harness._internal.engine.runner.backends import register
+from multicast_harness._internal.facts import Family, QuerierSeen
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness._internal.ingest.configs.base.platform import Platform
 from multicast_harness._internal.ingest.configs.syntax.blocks import statements

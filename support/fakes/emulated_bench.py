@@ -26,9 +26,9 @@ from multicast_harness._internal.plan.settings.behaviour import factory_defaults
 from multicast_harness._internal.plan.settings.mld import mld_factory_defaults
 from multicast_harness._internal.scenario.profiles import Profile
 from multicast_harness._internal.scenario.profiles.model import Value
-from multicast_harness._internal.workflows.calibration.bench import Bench
-from multicast_harness._internal.workflows.calibration.inference import LINK_LOCAL, MLD_VERSION, Finding
-from multicast_harness._internal.workflows.calibration.procedure import MAX_TIMER_S, Procedure
+from multicast_harness._internal.testing.calibration.bench import Bench
+from multicast_harness._internal.testing.calibration.inference import LINK_LOCAL, MLD_VERSION, Finding
+from multicast_harness._internal.testing.calibration.procedure import MAX_TIMER_S, Procedure
 
 PORTS = ("a", "b", "c", "d")
 UPLINK = "uplink"

@@ -1,7 +1,7 @@
 """The pasted output of a cluster whose nodes have firewalls."""
 
-from multicast_harness._internal.diagnostics.diagnosis import diagnose
-from multicast_harness._internal.diagnostics.diagnosis.facts import (
+from multicast_harness._internal.diagnosis import diagnose
+from multicast_harness._internal.facts import (
     ClusterLink,
 )
 from multicast_harness._internal.ingest.outputs.read import read

@@ -7,12 +7,12 @@ from pathlib import Path
 import pytest
 from multicast_harness import check_change
 from multicast_harness._internal.cli import execute
+from multicast_harness._internal.emit.hosts import commands_between
 from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.workflows.emit.hosts import commands_between
-from multicast_harness._internal.workflows.fix.search import apply_changes, find_fixes
+from multicast_harness._internal.search.fix.search import apply_changes, find_fixes
 
 CUSTOMERS = Path(__file__).parents[2] / "scenarios" / "customers"
 FIREWALL = "firewall-drops-igmp"

@@ -8,12 +8,12 @@ import sys
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness._internal.diagnostics.collect import state
-from multicast_harness._internal.diagnostics.collect.agent import answer_all
-from multicast_harness._internal.diagnostics.collect.archive import Collection, write_archive
-from multicast_harness._internal.diagnostics.collect.items import Item
-from multicast_harness._internal.diagnostics.collect.kernel_state import collect_kernel_state
-from multicast_harness._internal.diagnostics.collect.node import inspect_node
+from multicast_harness._internal.collect import state
+from multicast_harness._internal.collect.agent import answer_all
+from multicast_harness._internal.collect.archive import Collection, write_archive
+from multicast_harness._internal.collect.items import Item
+from multicast_harness._internal.collect.kernel_state import collect_kernel_state
+from multicast_harness._internal.collect.node import inspect_node
 
 from tests.lab.restored_hosts import Namespace, shell
 

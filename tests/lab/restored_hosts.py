@@ -12,16 +12,16 @@ import time
 from ipaddress import ip_address
 from pathlib import Path
 
-from multicast_harness._internal.diagnostics.collect import state
-from multicast_harness._internal.diagnostics.collect.agent import answer_all
-from multicast_harness._internal.diagnostics.collect.archive import Collection, write_archive
-from multicast_harness._internal.diagnostics.collect.kernel_state import collect_kernel_state
-from multicast_harness._internal.diagnostics.collect.node import inspect_node
+from multicast_harness._internal.collect import state
+from multicast_harness._internal.collect.agent import answer_all
+from multicast_harness._internal.collect.archive import Collection, write_archive
+from multicast_harness._internal.collect.kernel_state import collect_kernel_state
+from multicast_harness._internal.collect.node import inspect_node
 from multicast_harness._internal.engine.netns.hosts.commands import run_commands
 from multicast_harness._internal.engine.netns.linux.tools import PATH
 from multicast_harness._internal.ingest.bundles import open_inputs
 from multicast_harness._internal.net.sockets.system_calls import setns, unshare
-from multicast_harness._internal.workflows.replica.kernel_state.hosts import Snapshots
+from multicast_harness._internal.replica.kernel_state.hosts import Snapshots
 
 CLONE_NEWNET = 0x40000000
 SOS_COMMANDS = (

@@ -8,7 +8,7 @@ from multicast_harness import shipped
 from multicast_harness._internal.reporting.html.vocabulary import WORD_LIST, words_in
 
 ROOT = WORD_LIST.parents[2]
-NOT_IN_REPORTS = {"cli", "diagnostics", "ingest", "kernels", "secrets"}
+NOT_IN_REPORTS = {"cli", "collect", "diagnosis", "facts", "probes", "ingest", "engine/kernels", "secrets"}
 """The packages and modules whose strings never appear in an anonymised report."""
 FORMAT_MODULES = {"re", "struct"}
 """The modules whose arguments are patterns, not text."""
@@ -35,7 +35,7 @@ def message_literals(node):
 def own_texts():
     """Yield the package's messages, the text of its profiles, and the keys of scenario files."""
     for file in ROOT.rglob("*"):
-        if NOT_IN_REPORTS.intersection(file.relative_to(ROOT).parts):
+        if any(file.is_relative_to(ROOT / package) for package in NOT_IN_REPORTS):
             continue
         if file.suffix == ".py":
             yield from message_literals(ast.parse(file.read_text(encoding="utf-8")))

@@ -7,9 +7,7 @@ from dataclasses import replace
 
 import pytest
 from multicast_harness._internal.assumptions import Assumption, AssumptionKind
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.reporting.case import (
+from multicast_harness._internal.case.presentation.content import (
     CaseCause,
     CaseEvent,
     CaseEvidence,
@@ -22,7 +20,9 @@ from multicast_harness._internal.reporting.case import (
     Reproduction,
     ReproductionStatus,
 )
-from multicast_harness._internal.reporting.html.case_page import case_page
+from multicast_harness._internal.case.presentation.page import case_page
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.reporting.html.local_paths import make_path_shortener
 from multicast_harness._internal.reporting.summary import Summary
 from multicast_harness._internal.reporting.timeline.spans import MembershipSpan

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 from multicast_harness import rehearse
-from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
-from multicast_harness._internal.workflows.rehearsal.page import format_page
+from multicast_harness._internal.changes.change_check.gate import ChangeCheck
+from multicast_harness._internal.rollouts.rehearsal.page import format_page
 from selenium.webdriver import Keys
 from selenium.webdriver.common.by import By
 from selenium.webdriver.support.wait import WebDriverWait

@@ -86,7 +86,7 @@ def test_saved_schedule_becomes_a_test_that_needs_no_hypothesis(pytester, monkey
     for text in ('class="status failed"', "(netns, seed 1)", "n2 crashes", "Timeline"):
         assert text in page
 
-    monkeypatch.setitem(sys.modules, "multicast_harness._internal.workflows.search.generation", None)
+    monkeypatch.setitem(sys.modules, "multicast_harness._internal.search.faults.generation", None)
     command = next(
         line.partition("replay: pytest ")[2] for line in result.outlines if "replay: pytest" in line
     )

@@ -12,12 +12,12 @@ from random import Random
 from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.linux.proxmox_files import Scope, parse_firewall_file
-from multicast_harness._internal.ingest.configs.linux.proxmox_firewall import (
+from multicast_harness._internal.ingest.configs.linux.proxmox.files import Scope, parse_firewall_file
+from multicast_harness._internal.ingest.configs.linux.proxmox.firewall import (
     compile_firewall,
     uncompiled_settings,
 )
-from multicast_harness._internal.ingest.configs.linux.proxmox_sdn import parse_sdn_file
+from multicast_harness._internal.ingest.configs.linux.proxmox.sdn import parse_sdn_file
 from multicast_harness._internal.ingest.configs.read import PLATFORMS, detect_platform, read
 from multicast_harness._internal.ingest.draft.firewall.rule_texts import listing_of
 from multicast_harness._internal.ingest.draft.outputs import outputs, stated_cabling

@@ -74,7 +74,7 @@ def test_no_two_modules_import_each_other(imports):
     assert sorted(pair for pair in imports if pair[0] < pair[1] and pair[::-1] in imports) == []
 
 
-@pytest.mark.parametrize("package", ["analysis.explanation", "workflows.change_check"])
+@pytest.mark.parametrize("package", ["analysis.explanation", "changes.change_check"])
 def test_package_has_no_import_cycle_of_any_length(imports, package):
     prefix = f"multicast_harness._internal.{package}."
     graph = nx.DiGraph(pair for pair in imports if all(module.startswith(prefix) for module in pair))

@@ -7,12 +7,12 @@ from pathlib import Path
 import pytest
 from multicast_harness import check_change, predict, rehearse
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.changes.change_check.acceptance import parse_acceptance
 from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.search.faults.result import SearchResult
+from multicast_harness._internal.search.fix.result import FixResult
 from multicast_harness._internal.verdict import Claim, Context, can_hide_failure, decide
 from multicast_harness._internal.verdict.exemptions import EXEMPTIONS
-from multicast_harness._internal.workflows.change_check.acceptance import parse_acceptance
-from multicast_harness._internal.workflows.fix.result import FixResult
-from multicast_harness._internal.workflows.search.result import SearchResult
 
 ROOT = Path(__file__).parents[2]
 SITE = ROOT / "support/layouts/homelab-single-nic"

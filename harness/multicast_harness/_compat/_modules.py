@@ -134,7 +134,7 @@ MOVED_SINCE_E6DBEE6: dict[str, str] = {
     "cli._assumption_options": "cli.shared.assumption_options",
     "cli._inputs": "cli.shared.inputs",
     "cli._junit": "cli.scenarios.junit",
-    "cli._snapshots": "workflows.change_check.inputs.snapshot_files",
+    "cli._snapshots": "changes.change_check.inputs.snapshot_files",
     "cli._valid_draft": "workflows.valid_draft",
     "cli.advice": "workflows.advice",
     "cli.capture": "cli.lab.capture",
@@ -407,10 +407,10 @@ MOVED_SINCE_E6DBEE6: dict[str, str] = {
     "protocols.probes.ssmping_account": "net.protocols.probes.ssmping_statistics",
     "protocols.strange_queries": "net.protocols.query_validation",
     "report": "reporting.text",
-    "rollout": "workflows.change_check",
-    "rollout.promise": "workflows.needs.delivery_check",
-    "rollout.way": "workflows.change_check.transition",
-    "rollout.words": "workflows.change_check.formatting",
+    "rollout": "changes.change_check",
+    "rollout.promise": "changes.needs.delivery_check",
+    "rollout.way": "changes.change_check.transition",
+    "rollout.words": "changes.change_check.formatting",
     "run": "engine.runner",
     "run.again": "engine.runner.retry",
     "run.finished": "engine.runner.stored_runs",
@@ -450,12 +450,19 @@ MOVED_SINCE_E6DBEE6: dict[str, str] = {
 """Maps paths in release e6dbee6 to their paths in release c5071ba, without leading underscores."""
 
 MOVED_SINCE_C5071BA: dict[str, str] = {
-    "diagnostics.diagnosis.cluster_findings": "diagnostics.diagnosis.topics.corosync.cluster_findings",
-    "diagnostics.diagnosis.firewalls": "diagnostics.diagnosis.topics.firewall.firewalls",
-    "diagnostics.diagnosis.host_findings": "diagnostics.diagnosis.topics.multicast.host_findings",
-    "diagnostics.diagnosis.probe_findings": "diagnostics.diagnosis.topics.multicast.probe_findings",
-    "diagnostics.diagnosis.switch_findings": "diagnostics.diagnosis.topics.multicast.switch_findings",
+    "diagnostics.collect": "collect",
+    "diagnostics.diagnosis": "diagnosis",
+    "diagnostics.diagnosis.cluster_findings": "diagnosis.topics.corosync.cluster_findings",
+    "diagnostics.diagnosis.facts": "facts",
+    "diagnostics.diagnosis.firewalls": "diagnosis.topics.firewall.firewalls",
+    "diagnostics.diagnosis.host_findings": "diagnosis.topics.multicast.host_findings",
+    "diagnostics.diagnosis.observation": "facts.observation",
+    "diagnostics.diagnosis.patterns": "facts.patterns",
+    "diagnostics.diagnosis.probe_findings": "diagnosis.topics.multicast.probe_findings",
+    "diagnostics.diagnosis.switch_findings": "diagnosis.topics.multicast.switch_findings",
+    "diagnostics.tools": "probes",
     "diagnostics.tools.streams": "streams",
+    "diagnostics.tools_file": "collect.tools_file",
     "engine.model.bonds": "engine.model.network",
     "engine.netns.hosts.firewall": "engine.netns.hosts.host_state",
     "engine.netns.workloads.corosync_node": "engine.node_programs.corosync_node",
@@ -479,8 +486,11 @@ MOVED_SINCE_C5071BA: dict[str, str] = {
     "ingest.outputs.probes.probe_lines": "net.protocols.probes.output_lines",
     "net.protocols.knet.peer": "net.protocols.knet.transport",
     "net.protocols.probes.round_trips": "net.protocols.probes.omping_remote",
+    "reporting.case": "case.presentation.content",
     "reporting.diagram.positioning": "reporting.diagram.layout",
+    "reporting.html.case_page": "case.presentation.page",
     "reporting.html.render": "reporting.html.report",
+    "reporting.text.case": "case.presentation.text",
     "reporting.timeline.condensing": "reporting.timeline.builder",
     "reporting.timeline.lanes": "reporting.timeline.builder",
     "scenario.bonds": "scenario.sections.bonds",
@@ -497,11 +507,22 @@ MOVED_SINCE_C5071BA: dict[str, str] = {
     "scenario.tools": "scenario.sections.tools",
     "scenario.traffic": "scenario.sections.traffic",
     "scenario.vxlans": "scenario.sections.vxlans",
-    "workflows.emit.ports": "workflows.emit.network",
-    "workflows.fix.host_candidates": "workflows.fix.candidates",
-    "workflows.fix.vlan_candidates": "workflows.fix.candidates",
-    "workflows.rollout": "workflows.change_check",
-    "workflows.rollout.delivery_check": "workflows.needs.delivery_check",
+    "workflows.advice": "changes.advice",
+    "workflows.audit": "search.audit",
+    "workflows.case": "case",
+    "workflows.emit": "emit",
+    "workflows.emit.ports": "emit.network",
+    "workflows.fix": "search.fix",
+    "workflows.fix.host_candidates": "search.fix.candidates",
+    "workflows.fix.vlan_candidates": "search.fix.candidates",
+    "workflows.fix_commands": "changes.fix_commands",
+    "workflows.platforms": "testing.platforms",
+    "workflows.rollout": "changes.change_check",
+    "workflows.rollout.delivery_check": "changes.needs.delivery_check",
+    "workflows.sharding": "testing.sharding",
+    "workflows.testing": "testing.fixture",
+    "workflows.valid_draft": "ingest.valid_draft",
+    "workflows.what_if": "testing.what_if",
 }
 """Maps paths in release c5071ba, without leading underscores, to current paths."""
 
@@ -538,8 +559,8 @@ def in_e6dbee6(old: str) -> str:
 
 
 def was_package(old: str) -> bool:
-    """Return whether modules have moved out of this package of release e6dbee6."""
-    return any(name.startswith(f"{old}.") for name in MOVED_SINCE_E6DBEE6)
+    """Return whether modules have moved out of this package of release e6dbee6 or c5071ba."""
+    return any(name.startswith(f"{old}.") for name in (*MOVED_SINCE_E6DBEE6, *MOVED_SINCE_C5071BA))
 
 
 def _translate(old: str, table: Mapping[str, str]) -> str:

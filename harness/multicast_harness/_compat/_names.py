@@ -80,9 +80,7 @@ MODULE_NAMES: dict[str, dict[str, str]] = {
     "harness.comparison.reports": {"report_partings": "report_differences"},
     "harness.comparison.series": {"differences": "unequal_spans"},
     "harness.comparison.tables": {"TableParting": "TableDifference", "table_partings": "table_differences"},
-    "harness.diagnosis": {
-        "closing": "multicast_harness._internal.diagnostics.diagnosis.conclusion:conclusion"
-    },
+    "harness.diagnosis": {"closing": "multicast_harness._internal.diagnosis.conclusion:conclusion"},
     "harness.diagnosis.case": {"Case": "Complaint"},
     "harness.diagnosis.causes": {"Kind": "KnownCause"},
     "harness.diagnosis.closing": {"closing": "conclusion"},
@@ -92,10 +90,10 @@ MODULE_NAMES: dict[str, dict[str, str]] = {
         "asks_too_seldom": "queries_too_rare",
         "bridge_asks_from_zero": "bridge_queries_from_zero",
         "filter_drops_igmp": (
-            "multicast_harness._internal.diagnostics.diagnosis.topics.multicast.host_findings:filter_drops_igmp"
+            "multicast_harness._internal.diagnosis.topics.multicast.host_findings:filter_drops_igmp"
         ),
         "filter_drops_multicast": (
-            "multicast_harness._internal.diagnostics.diagnosis.topics.multicast.host_findings:filter_drops_multicast"
+            "multicast_harness._internal.diagnosis.topics.multicast.host_findings:filter_drops_multicast"
         ),
     },
     "harness.diagnosis.found_in_probes": {
@@ -263,7 +261,7 @@ CLASS_MEMBERS: dict[str, dict[str, str]] = {
     "multicast_harness._internal.analysis.comparison.model:Agreement": {"PARTED": "DIFFERENT"},
     "multicast_harness._internal.analysis.comparison.model:Comparison": {"partings": "differences"},
     "multicast_harness._internal.analysis.comparison.divergence:PathsOfRuns": {"stretch": "where_lost"},
-    "multicast_harness._internal.diagnostics.diagnosis.patterns:LossShape": {
+    "multicast_harness._internal.facts.patterns:LossShape": {
         "DIED": "STOPPED",
         "LATE": "BEGAN_LATE",
         "PART": "SOME_LOST",

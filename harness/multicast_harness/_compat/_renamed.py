@@ -164,20 +164,20 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
         "captures_of": "resolve_captures",
         "existing": "find_scenario_files",
     },
-    "diagnostics.diagnosis.causes": {"BY_KEY": "CAUSES_BY_KEY", "KINDS": "KNOWN_CAUSES"},
-    "diagnostics.diagnosis.topics.corosync.cluster_findings": {
+    "diagnosis.causes": {"BY_KEY": "CAUSES_BY_KEY", "KINDS": "KNOWN_CAUSES"},
+    "diagnosis.topics.corosync.cluster_findings": {
         "every_node_is_alone": "find_isolated_nodes",
         "link_is_faulty": "find_faulty_rings",
         "link_lost_a_node": "find_disconnected_links",
         "nodes_are_missing": "find_missing_nodes",
     },
-    "diagnostics.diagnosis.cluster_location": {
+    "diagnosis.cluster_location": {
         "address_of": "parse_ip_address",
         "of_cluster": "cluster_host_addresses",
         "vlans_of_cluster": "cluster_vlans",
     },
-    "diagnostics.diagnosis.diagnose": {"finding_of": "first_finding"},
-    "diagnostics.diagnosis.fact_index": {
+    "diagnosis.diagnose": {"finding_of": "first_finding"},
+    "diagnosis.fact_index": {
         "Complaint": "FactIndex",
         "FactIndex.alike": "may_be_same_host",
         "FactIndex.called": "host_aliases",
@@ -199,28 +199,28 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
         "asked_often": "is_high_rate",
         "is_zero": "is_unspecified_address",
     },
-    "diagnostics.diagnosis.facts": {
+    "facts": {
         "ClusterSeen.alone": "is_isolated",
         "ClusterSeen.whole": "is_complete",
         "HostFilter.what": "traffic",
         "ProbeFigures.lasted_s": "duration_s",
     },
-    "diagnostics.diagnosis.findings": {
+    "diagnosis.findings": {
         "Found": "RuleFinding",
-        "MAX_NAMES": "diagnostics.diagnosis.names:MAX_NAMES",
-        "MOST_NAMES": "diagnostics.diagnosis.names:MAX_NAMES",
+        "MAX_NAMES": "facts.names:MAX_NAMES",
+        "MOST_NAMES": "facts.names:MAX_NAMES",
         "found": "make_finding",
         "names": "join_names",
         "of_pairs": "facts_of_pairs",
         "path": "format_path",
         "seconds": "format_transition_time",
     },
-    "diagnostics.diagnosis.topics.firewall.firewalls": {
+    "diagnosis.topics.firewall.firewalls": {
         "drops": "drops_cluster_traffic",
         "interfaces_of_cluster": "cluster_interfaces",
     },
-    "diagnostics.diagnosis.formatting": {"in_words": "describe_fact", "places": "format_locations"},
-    "diagnostics.diagnosis.topics.multicast.host_findings": {
+    "diagnosis.formatting": {"in_words": "describe_fact", "places": "format_locations"},
+    "diagnosis.topics.multicast.host_findings": {
         "arrived_and_not_heard": "find_loss_inside_host",
         "filter_lets_igmp": "filter_accepts_igmp",
         "filter_lets_multicast": "filter_accepts_multicast",
@@ -247,8 +247,8 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
         "tunnel_floods_by_group": "find_multicast_vxlans",
         "tunnel_joins_on_a_port": "find_vxlan_on_bridge_port",
     },
-    "diagnostics.diagnosis.listener_facts": {"facts_of": "facts_from_summary"},
-    "diagnostics.diagnosis.patterns": {
+    "diagnosis.listener_facts": {"facts_of": "facts_from_summary"},
+    "facts.patterns": {
         "AGES_S": "EXPIRY_RANGE_S",
         "FEW": "MIN_OUTAGE_REPLIES",
         "FIRST_LOST_S": "JOIN_GRACE_S",
@@ -261,7 +261,7 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
         "Shape": "LossShape",
         "pattern": "classify_loss",
     },
-    "diagnostics.diagnosis.topics.multicast.probe_findings": {
+    "diagnosis.topics.multicast.probe_findings": {
         "all_came_for_long": "find_long_loss_free_run",
         "all_came_shortly": "find_short_loss_free_run",
         "arrived_for_one_interval": "find_delivery_for_one_interval",
@@ -301,7 +301,7 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
         "two_sides": "find_partitions",
         "unicast_lost": "find_unicast_loss",
     },
-    "diagnostics.diagnosis.topics.multicast.switch_findings": {
+    "diagnosis.topics.multicast.switch_findings": {
         "ages_within_a_usual_interval": "find_short_membership_timeout",
         "alias_flooded": "find_flooded_aliases",
         "answers_too_late": "find_expiry_before_response",
@@ -334,31 +334,31 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
         "trunk_lacks_vlan": "find_vlan_missing_from_trunk",
         "zero_querier": "find_zero_source_queries",
     },
-    "diagnostics.diagnosis.tally": {
+    "diagnosis.tally": {
         "MOST_RUNS": "MAX_RUNS",
         "SequenceTracker.answered": "record_reply",
         "Tally": "SequenceTracker",
     },
-    "diagnostics.tools.listen": {
+    "probes.listen": {
         "DEFAULT_S": "DEFAULT_DURATION_S",
         "LONGEST_S": "MAX_DURATION_S",
         "MOST_CAUSES": "MAX_CAUSES",
         "MOST_EVENTS": "MAX_EVENTS",
         "Output": "OutputOptions",
     },
-    "diagnostics.tools.listening": {
+    "probes.listening": {
         "Capture": "CaptureFile",
         "Live": "LiveInterface",
         "Tell": "EventCallback",
     },
-    "diagnostics.tools.omping_arguments": {"arguments": "parse_arguments", "configuration": "build_config"},
-    "diagnostics.tools.omping_result": {
+    "probes.omping_arguments": {"arguments": "parse_arguments", "configuration": "build_config"},
+    "probes.omping_result": {
         "OmpingResult.is_whole": "is_complete",
         "OmpingResult.take": "record_event",
         "Result": "OmpingResult",
     },
-    "diagnostics.tools.runner": {"until_ended": "run_until_finished"},
-    "diagnostics.tools.ssmping_arguments": {
+    "probes.runner": {"until_ended": "run_until_finished"},
+    "probes.ssmping_arguments": {
         "Form": "CommandSyntax",
         "STATUS_OF_MISTAKES": "EXIT_ERROR",
         "arguments": "parse_arguments",
@@ -367,7 +367,7 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
         "own_address": "source_address",
         "unicast": "resolve_host",
     },
-    "diagnostics.tools.ssmping_output": {
+    "probes.ssmping_output": {
         "Output": "ToolOutput",
         "ToolOutput.tell": "print_json",
         "begin": "run_tool",
@@ -1151,16 +1151,16 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
         "parse_who": "parse_host_selection",
     },
     "scenario.values6": {"parse_seen_querier6": "parse_expected_querier6"},
-    "workflows.emit.data": {"of_profile": "platform_for_profile"},
-    "workflows.emit.hosts": {"lines_between": "commands_between"},
-    "workflows.emit.model": {"Procedure.taken_back": "inverted", "Way": "Procedure"},
-    "workflows.emit.network": {
+    "emit.data": {"of_profile": "platform_for_profile"},
+    "emit.hosts": {"lines_between": "commands_between"},
+    "emit.model": {"Procedure.taken_back": "inverted", "Way": "Procedure"},
+    "emit.network": {
         "Part": "DeviceCommands",
         "changed": "commands_for_changes",
         "emitted": "commands_from_defaults",
         "numbered": "device_names",
     },
-    "workflows.emit.rollout": {
+    "emit.rollout": {
         "Prepared": "PrecautionCommands",
         "WITH_SOURCES": "IGMP_V3",
         "bridges_off": "disable_bridge_snooping",
@@ -1168,8 +1168,8 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
         "fast_answers": "short_response_commands",
         "version_3": "igmpv3_commands",
     },
-    "workflows.emit.steps": {"made_of": "build_step", "words": "describe_setting"},
-    "workflows.emit.substitution": {
+    "emit.steps": {"made_of": "build_step", "words": "describe_setting"},
+    "emit.substitution": {
         "Filling": "TemplateValues",
         "TemplateValues.explained": "explain_placeholders",
         "filling": "template_values",
@@ -1177,30 +1177,30 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
         "in_words": "fill_placeholders",
         "places": "template_fields",
     },
-    "workflows.emit.text": {"shown": "format_commands"},
-    "workflows.fix.candidates": {
+    "emit.text": {"shown": "format_commands"},
+    "search.fix.candidates": {
         "Move": "CandidateChange",
         "moves": "candidate_changes",
         "of_hosts": "host_changes",
         "of_vlans": "vlan_changes",
     },
-    "workflows.fix.model": {"Move": "CandidateChange"},
-    "workflows.fix.search": {
+    "search.fix.model": {"Move": "CandidateChange"},
+    "search.fix.search": {
         "Found": "SearchResult",
         "MOST_TOGETHER": "MAX_CHANGES",
         "changed": "apply_changes",
         "keeps_all": "meets_expectations",
         "search": "find_fixes",
     },
-    "workflows.fix.switch_candidates": {"of_switches": "switch_changes"},
-    "workflows.fix.traffic_candidates": {
+    "search.fix.switch_candidates": {"of_switches": "switch_changes"},
+    "search.fix.traffic_candidates": {
         "of_clusters": "cluster_changes",
         "of_groups": "group_changes",
         "of_sizes": "packet_size_changes",
     },
-    "workflows.fix_commands": {"FixCommands.of": "instructions_for", "Lines": "FixCommands"},
-    "workflows.platforms.outcome": {"SAME_S": "TOLERANCE_S"},
-    "workflows.needs.delivery_check": {
+    "changes.fix_commands": {"FixCommands.of": "instructions_for", "Lines": "FixCommands"},
+    "testing.platforms.outcome": {"SAME_S": "TOLERANCE_S"},
+    "changes.needs.delivery_check": {
         "Loss": "DeliveryLoss",
         "Situation": "DeliveryResult",
         "heard": "measure_delivery",
@@ -1208,12 +1208,12 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
         "reasons": "explain_losses",
         "situations": "predict_delivery",
     },
-    "workflows.change_check.formatting": {
+    "changes.change_check.formatting": {
         "lost": "describe_loss",
         "told": "format_transition",
         "until_then": "format_forecast",
     },
-    "workflows.change_check.transition": {
+    "changes.change_check.transition": {
         "AGED_S": "SETTLING_TIME_S",
         "Loss": "ForecastLoss",
         "Way": "TransitionResult",
@@ -1221,24 +1221,24 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
         "plain_way": "measure_transition",
         "ways": "predict_transitions",
     },
-    "workflows.sharding.durations": {
+    "testing.sharding.durations": {
         "MOST_ENTRIES": "MAX_ENTRIES",
         "Measured": "DurationRecorder",
         "enter": "store",
         "took_s": "total_duration_s",
     },
-    "workflows.sharding.local_shard": {"LocalShard.take": "assign", "Part": "LocalShard"},
-    "workflows.sharding.merge": {"Merged": "MergedResults"},
-    "workflows.sharding.partition": {
+    "testing.sharding.local_shard": {"LocalShard.take": "assign", "Part": "LocalShard"},
+    "testing.sharding.merge": {"Merged": "MergedResults"},
+    "testing.sharding.partition": {
         "Cut": "ShardAssignment",
         "MOST_SHARDS": "MAX_SHARDS",
         "cut": "partition_by_duration",
         "shard": "parse_shard",
     },
-    "workflows.sharding.record": {"Ran": "RunResult", "Recorder.forget": "mark_pending"},
-    "workflows.what_if.question": {"Axis.lay": "apply", "Question.examine": "validate"},
-    "workflows.what_if.table": {"Answered": "ResultTable"},
-    "workflows.what_if.values": {"MOST_VALUES": "MAX_VALUES"},
+    "testing.sharding.record": {"Ran": "RunResult", "Recorder.forget": "mark_pending"},
+    "testing.what_if.question": {"Axis.lay": "apply", "Question.examine": "validate"},
+    "testing.what_if.table": {"Answered": "ResultTable"},
+    "testing.what_if.values": {"MOST_VALUES": "MAX_VALUES"},
 }
 """Maps a current module to its old names and their successors.
 

@@ -23,10 +23,10 @@ from multicast_harness._internal.analysis.verdicts.finding import compose as cur
 from multicast_harness._internal.analysis.verdicts.finding import matrix_of as current_matrix_of
 from multicast_harness._internal.analysis.verdicts.model import Matrix
 from multicast_harness._internal.analysis.verdicts.pairs import Selection, Violation
-from multicast_harness._internal.diagnostics.diagnosis.causes import Cause
-from multicast_harness._internal.diagnostics.diagnosis.fact_index import ProbePair
-from multicast_harness._internal.diagnostics.diagnosis.names import join_names
-from multicast_harness._internal.diagnostics.diagnosis.rules import Weight
+from multicast_harness._internal.diagnosis.causes import Cause
+from multicast_harness._internal.diagnosis.fact_index import ProbePair
+from multicast_harness._internal.diagnosis.rules import Weight
+from multicast_harness._internal.facts.names import join_names
 from multicast_harness._internal.net.protocols.firewall.packet import Direction
 
 

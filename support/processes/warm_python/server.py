@@ -29,7 +29,7 @@ MODULES = (
     "pytest_plugin.html",
     "pytest_plugin.items",
     "pytest_plugin.shard",
-    "workflows.what_if.answer",
+    "testing.what_if.answer",
 )
 SCENARIO = Path(__file__).parents[3] / "scenarios" / "querier-missing" / "short-test-passes.scenario.yaml"
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from multicast_harness._internal.engine.virtual import connection
-from multicast_harness._internal.workflows.testing import open_lab
+from multicast_harness._internal.testing.fixture import open_lab
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel"), pytest.mark.xdist_group("user-programs")]
 

@@ -6,7 +6,7 @@ import sys
 import pytest
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.workflows.testing import open_lab
+from multicast_harness._internal.testing.fixture import open_lab
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("kernel"), pytest.mark.xdist_group("user-programs")]
 

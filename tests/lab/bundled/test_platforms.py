@@ -8,7 +8,7 @@ import pytest
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.workflows.platforms.table import HEADINGS
+from multicast_harness._internal.testing.platforms.table import HEADINGS
 
 DOCUMENT = Path(__file__).parents[3] / "docs/reference/platforms.md"
 AGAIN = ("class-a", "class-b", "class-c", "class-d")

@@ -8,7 +8,7 @@ import tarfile
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.workflows.testing import open_lab
+from multicast_harness._internal.testing.fixture import open_lab
 
 SSHD = Path("/usr/sbin/sshd")
 pytestmark = [

@@ -10,14 +10,14 @@ from unittest.mock import Mock
 
 import pytest
 from multicast_harness import diagnose_case
+from multicast_harness._internal.case.run import CaseInterrupt
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.engine.netns.hosts.commands import find_tool
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.workflows.case.run import CaseInterrupt
-from multicast_harness._internal.workflows.replica import cluster_runs
-from multicast_harness._internal.workflows.replica.budget import Budget, OutOfTimeError
+from multicast_harness._internal.replica import cluster_runs
+from multicast_harness._internal.replica.budget import Budget, OutOfTimeError
 
 pytestmark = [
     pytest.mark.lab,

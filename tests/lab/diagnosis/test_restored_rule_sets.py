@@ -14,13 +14,13 @@ from multicast_harness._internal.engine.netns.linux.namespaces import create_nam
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 from multicast_harness._internal.engine.netns.workloads.paths import Path
 from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.site.linux_commands import command
-from multicast_harness._internal.workflows.replica.kernel_state.documents import (
+from multicast_harness._internal.replica.kernel_state.documents import (
     document_suspects,
     drop_rejected,
     read_documents,
 )
-from multicast_harness._internal.workflows.replica.kernel_state.model import RecordedInterface
+from multicast_harness._internal.replica.kernel_state.model import RecordedInterface
+from multicast_harness._internal.site.linux_commands import command
 
 TOOLS = ("ip", "nft", "iptables-nft", "ebtables-nft")
 pytestmark = [

@@ -6,7 +6,7 @@ import subprocess
 from ipaddress import ip_address
 
 import pytest
-from multicast_harness._internal.diagnostics.diagnosis import diagnose
+from multicast_harness._internal.diagnosis import diagnose
 from multicast_harness._internal.engine.netns.linux.namespaces import inside
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 from multicast_harness._internal.ingest.outputs.read import read

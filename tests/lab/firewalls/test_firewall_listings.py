@@ -6,15 +6,15 @@ from dataclasses import replace
 from ipaddress import ip_address, ip_interface
 
 import pytest
-from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnostics.diagnosis.facts import Family, Filtered
-from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.flows import DEFAULT_FLOWS
-from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.host_firewall import (
+from multicast_harness._internal.diagnosis.fact_index import FactIndex
+from multicast_harness._internal.diagnosis.topics.firewall.flows import DEFAULT_FLOWS
+from multicast_harness._internal.diagnosis.topics.firewall.host_firewall import (
     Extent,
     host_firewalls,
 )
 from multicast_harness._internal.engine.netns.linux.namespaces import inside
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
+from multicast_harness._internal.facts import Family, Filtered
 from multicast_harness._internal.ingest.draft.firewall.node_rules import firewall_assumptions, with_firewalls
 from multicast_harness._internal.ingest.draft.model import DraftNode
 from multicast_harness._internal.ingest.draft.outputs import outputs

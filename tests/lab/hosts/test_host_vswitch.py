@@ -10,8 +10,8 @@ from multicast_harness._internal.engine.netns.switches import vswitchd
 from multicast_harness._internal.engine.runner.dispatch import Runs
 from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.workflows.rehearsal.host_links import host_table
-from multicast_harness._internal.workflows.rehearsal.links import LinkTable, reconcile
+from multicast_harness._internal.rollouts.rehearsal.host_links import host_table
+from multicast_harness._internal.rollouts.rehearsal.links import LinkTable, reconcile
 
 from support.sites.rehearsed_hosts import ovs_host, parse_host, stanza
 

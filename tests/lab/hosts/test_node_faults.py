@@ -14,7 +14,7 @@ from multicast_harness._internal.engine.control import capturing
 from multicast_harness._internal.engine.netns.linux.namespaces import create_namespace, inside
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.net.sockets.packet import Tap
-from multicast_harness._internal.workflows.testing import open_lab
+from multicast_harness._internal.testing.fixture import open_lab
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("user-programs")]
 

@@ -6,7 +6,7 @@ import sys
 import pytest
 from multicast_harness import predict, run_scenario
 from multicast_harness._internal.plan.live_steps import StepError
-from multicast_harness._internal.workflows.testing import open_lab
+from multicast_harness._internal.testing.fixture import open_lab
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("user-programs")]
 

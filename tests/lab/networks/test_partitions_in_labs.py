@@ -3,7 +3,7 @@
 import sys
 
 import pytest
-from multicast_harness._internal.workflows.testing import open_lab
+from multicast_harness._internal.testing.fixture import open_lab
 
 from support.scenarios import partition_cases
 from tests.lab.same_in_the_model import run_both

@@ -57,7 +57,7 @@ def command(made: str, tool: str, *words: str) -> tuple[str, ...]:
     return (
         (tool, *words)
         if made == REAL
-        else (sys.executable, "-m", "multicast_harness._internal.diagnostics.tools", tool, *words)
+        else (sys.executable, "-m", "multicast_harness._internal.probes", tool, *words)
     )
 
 

@@ -12,8 +12,8 @@ from multicast_harness._internal.engine.common import environment
 from multicast_harness._internal.engine.common.programs import TimeStalledError
 from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.workflows.search.expectations import ScenarioSubject
-from multicast_harness._internal.workflows.search.schedule import Fault
+from multicast_harness._internal.search.faults.expectations import ScenarioSubject
+from multicast_harness._internal.search.faults.schedule import Fault
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("user-programs")]
 

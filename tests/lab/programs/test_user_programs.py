@@ -15,7 +15,7 @@ from multicast_harness._internal.engine.common.programs import ProgramStartError
 from multicast_harness._internal.engine.runner import stored_runs
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.plan.live_steps import StepError
-from multicast_harness._internal.workflows.testing import LabFailure, open_lab
+from multicast_harness._internal.testing.fixture import LabFailure, open_lab
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("user-programs")]
 

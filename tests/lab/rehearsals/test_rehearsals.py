@@ -5,11 +5,11 @@ from pathlib import Path
 
 import pytest
 from multicast_harness import rehearse
+from multicast_harness._internal.changes.needs.delivery import ConnectionOutcome
+from multicast_harness._internal.changes.needs.multicast import MulticastDelivery
 from multicast_harness._internal.errors import ExitCode, HostRefusedError
-from multicast_harness._internal.workflows.needs.delivery import ConnectionOutcome
-from multicast_harness._internal.workflows.needs.multicast import MulticastDelivery
-from multicast_harness._internal.workflows.rehearsal import rehearser
-from multicast_harness._internal.workflows.replica.scenario_runs import ScenarioRuns
+from multicast_harness._internal.replica.scenario_runs import ScenarioRuns
+from multicast_harness._internal.rollouts.rehearsal import rehearser
 
 from support.sites.multicast_sites import with_querier
 

@@ -8,9 +8,9 @@ from multicast_harness._internal.engine.netns.external.survey import Survey
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.net.protocols.dialect import is_general_query
-from multicast_harness._internal.workflows.calibration.bench import Bench
-from multicast_harness._internal.workflows.calibration.driver import run_procedure
-from multicast_harness._internal.workflows.calibration.procedure import Procedure, Stage
+from multicast_harness._internal.testing.calibration.bench import Bench
+from multicast_harness._internal.testing.calibration.driver import run_procedure
+from multicast_harness._internal.testing.calibration.procedure import Procedure, Stage
 
 from support.fakes.staging_switch import bench, unchecked_ports
 

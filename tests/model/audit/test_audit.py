@@ -10,12 +10,12 @@ import pytest
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.scenario.loader import load
+from multicast_harness._internal.search.audit.failures import Inventory, pairs_of
+from multicast_harness._internal.search.audit.model import AuditStatus, Impact, RemedyKind, Severity, Trial
+from multicast_harness._internal.search.audit.remedies import Adviser
+from multicast_harness._internal.search.audit.run import audit
+from multicast_harness._internal.search.audit.site import read_site
 from multicast_harness._internal.verdict import Claim, Context, can_hide_failure
-from multicast_harness._internal.workflows.audit.failures import Inventory, pairs_of
-from multicast_harness._internal.workflows.audit.model import AuditStatus, Impact, RemedyKind, Severity, Trial
-from multicast_harness._internal.workflows.audit.remedies import Adviser
-from multicast_harness._internal.workflows.audit.run import audit
-from multicast_harness._internal.workflows.audit.site import read_site
 
 SWITCHES = "switches: {sw: {count: 2, profile: class-d}}"
 TWO_LINKS = "transport: knet, links: [eth0, eth1], fencing: proxmox"

@@ -6,10 +6,10 @@ import pytest
 from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.ingest.draft.text import scenario_text
 from multicast_harness._internal.ingest.load import load_site
+from multicast_harness._internal.ingest.valid_draft import draft_site
 from multicast_harness._internal.scenario.loader import BASE, load
-from multicast_harness._internal.workflows.audit.run import audit
-from multicast_harness._internal.workflows.audit.site import read_site
-from multicast_harness._internal.workflows.valid_draft import draft_site
+from multicast_harness._internal.search.audit.run import audit
+from multicast_harness._internal.search.audit.site import read_site
 
 from tests.recordings import extract
 

@@ -7,7 +7,7 @@ import pytest
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.workflows.fix.search import find_fixes
+from multicast_harness._internal.search.fix.search import find_fixes
 
 from tests.model.audit.catalyst_site import CATALYST, COROSYNC, FAST, HOST, NODE, PORT
 

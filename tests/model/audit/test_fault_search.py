@@ -13,10 +13,10 @@ from multicast_harness import ArgumentError, Budget, Faults, HostError, LabError
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.engine.common.programs import TimeStalledError
 from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.workflows.search.generation import Generator
-from multicast_harness._internal.workflows.search.loop import Search
-from multicast_harness._internal.workflows.search.schedule import Trial, save_schedule, timeline
-from multicast_harness._internal.workflows.search.space import KINDS, Choice, FaultSpace
+from multicast_harness._internal.search.faults.generation import Generator
+from multicast_harness._internal.search.faults.loop import Search
+from multicast_harness._internal.search.faults.schedule import Trial, save_schedule, timeline
+from multicast_harness._internal.search.faults.space import KINDS, Choice, FaultSpace
 
 SCENARIO = """\
 scenario: A stream that must recover

@@ -14,7 +14,7 @@ from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.scenario.loader import load
 from multicast_harness._internal.scenario.model import VariantRole
-from multicast_harness._internal.workflows.fix.search import apply_changes, meets_expectations
+from multicast_harness._internal.search.fix.search import apply_changes, meets_expectations
 
 from tests.model.shipped import PLANS, by_file, records
 

@@ -5,10 +5,10 @@ from pathlib import Path
 import pytest
 from multicast_harness import check_change
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.changes.change_check.gate import ChangeCheck
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.verdict import Claim, Context, can_hide_failure
-from multicast_harness._internal.workflows.change_check.gate import ChangeCheck
 
 from tests.model.audit.catalyst_site import NODE
 

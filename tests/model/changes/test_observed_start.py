@@ -6,15 +6,15 @@ from pathlib import Path
 import pytest
 from multicast_harness import check_change, rehearse
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.workflows.health.symptom import Symptom, View
-from multicast_harness._internal.workflows.needs.assessment import Assessment
-from multicast_harness._internal.workflows.needs.start_comparison import (
+from multicast_harness._internal.changes.needs.assessment import Assessment
+from multicast_harness._internal.changes.needs.start_comparison import (
     agrees_with_evidence,
     start_mismatches,
 )
-from multicast_harness._internal.workflows.needs.versions import resolve_versions
+from multicast_harness._internal.changes.needs.versions import resolve_versions
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.health.symptom import Symptom, View
+from multicast_harness._internal.ingest.load import load_site
 
 from support.sites.collected_sites import (
     DOWN,

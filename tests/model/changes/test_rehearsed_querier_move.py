@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 from multicast_harness import check_change, rehearse
-from multicast_harness._internal.workflows.needs.delivery_check import HOUR_S, RESTART_S, DeliveryLoss
+from multicast_harness._internal.changes.needs.delivery_check import HOUR_S, RESTART_S, DeliveryLoss
 
 from support.changes.remedies import REMEDIES
 

@@ -19,11 +19,11 @@ from multicast_harness import (
 )
 from multicast_harness._internal import cli
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.changes.planned.apply import apply_change
+from multicast_harness._internal.changes.planned.origin import apply_to_origin
 from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.site.changes import SettingKey, SiteChange, SwitchCommands
 from multicast_harness._internal.site_options import SiteOptions
-from multicast_harness._internal.workflows.planned.apply import apply_change
-from multicast_harness._internal.workflows.planned.origin import apply_to_origin
 
 pytestmark = pytest.mark.slow
 

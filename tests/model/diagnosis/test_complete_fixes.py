@@ -9,13 +9,13 @@ from pathlib import Path
 import pytest
 from multicast_harness import diagnose_case, rehearse, write_fix
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.case import multicast_fixes
+from multicast_harness._internal.case.choice import create_ranking
+from multicast_harness._internal.changes.needs.cluster_versions import resolve_clusters
+from multicast_harness._internal.changes.planned.folder import planned_site
 from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.site.changes import START_COROSYNC, FilePatch, HostCommands
 from multicast_harness._internal.site.cluster import Transport
-from multicast_harness._internal.workflows.case import multicast_fixes
-from multicast_harness._internal.workflows.case.choice import create_ranking
-from multicast_harness._internal.workflows.needs.cluster_versions import resolve_clusters
-from multicast_harness._internal.workflows.planned.folder import planned_site
 
 from support.sites.collected_sites import write_site
 

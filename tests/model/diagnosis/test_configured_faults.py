@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 from multicast_harness import diagnose_case, rehearse, write_fix
+from multicast_harness._internal.case.presentation.content import ReproductionStatus
 from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.reporting.case import ReproductionStatus
 
 pytestmark = pytest.mark.slow
 

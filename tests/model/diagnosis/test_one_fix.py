@@ -6,24 +6,24 @@ from pathlib import Path
 
 import pytest
 from multicast_harness import diagnose_case, write_fix
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.reporting.case import LineKind
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.site.changes import FilePatch, HostCommands, SiteChange, SwitchCommands
-from multicast_harness._internal.workflows.case.fix_variant import fixed_variant
-from multicast_harness._internal.workflows.case.forecast import (
+from multicast_harness._internal.case.fix_variant import fixed_variant
+from multicast_harness._internal.case.forecast import (
     SHORT_S,
     import_site,
     load_draft,
     until,
     without_guessed_snooping,
 )
-from multicast_harness._internal.workflows.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.workflows.fix.search import is_healthy
-from multicast_harness._internal.workflows.planned.apply import apply_change
-from multicast_harness._internal.workflows.scenario_data import scenario_sections, variant_changes
-from multicast_harness._internal.workflows.trial import TimedBatch
+from multicast_harness._internal.case.presentation.content import LineKind
+from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
+from multicast_harness._internal.changes.planned.apply import apply_change
+from multicast_harness._internal.ingest.load import load_site
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.scenario.loader import load
+from multicast_harness._internal.search.fix.search import is_healthy
+from multicast_harness._internal.site.changes import FilePatch, HostCommands, SiteChange, SwitchCommands
+from multicast_harness._internal.testing.scenario_data import scenario_sections, variant_changes
+from multicast_harness._internal.testing.trial import TimedBatch
 
 from support.sites.collected_sites import NODES, corosync_conf, write_site
 from support.sites.layouts import LAYOUTS

@@ -5,18 +5,18 @@ from pathlib import Path
 
 import pytest
 from multicast_harness import check_change, diagnose_case, rehearse, write_fix
+from multicast_harness._internal.case.choice import choose_fix, create_ranking
+from multicast_harness._internal.case.presentation.content import CaseFix
+from multicast_harness._internal.case.proposals import Proposal
+from multicast_harness._internal.case.site_needs import SiteNeeds
+from multicast_harness._internal.changes.planned.apply import apply_change
+from multicast_harness._internal.changes.planned.files import PlannedFiles
+from multicast_harness._internal.changes.planned.peer_files import peer_patches
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.reporting.case import CaseFix
 from multicast_harness._internal.secrets import HIDDEN
 from multicast_harness._internal.site.changes import HostCommands, SiteChange
 from multicast_harness._internal.site.patches import apply_hunks
-from multicast_harness._internal.workflows.case.choice import choose_fix, create_ranking
-from multicast_harness._internal.workflows.case.proposals import Proposal
-from multicast_harness._internal.workflows.case.site_needs import SiteNeeds
-from multicast_harness._internal.workflows.planned.apply import apply_change
-from multicast_harness._internal.workflows.planned.files import PlannedFiles
-from multicast_harness._internal.workflows.planned.peer_files import peer_patches
 
 pytestmark = pytest.mark.slow
 

@@ -7,17 +7,17 @@ from dataclasses import replace
 import pytest
 from multicast_harness import diagnose_case, rehearse, write_fix
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.case.site_needs import SiteNeeds
+from multicast_harness._internal.changes.needs import start_comparison
+from multicast_harness._internal.changes.needs.assessment import Assessment
+from multicast_harness._internal.changes.needs.evidence import read_evidence
+from multicast_harness._internal.changes.needs.versions import resolve_versions
+from multicast_harness._internal.changes.planned.apply import apply_change
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.ingest.load import load_site
+from multicast_harness._internal.rollouts.procedures.recorded_state import with_recorded_state
 from multicast_harness._internal.site.changes import FilePatch, SiteChange
 from multicast_harness._internal.site.patches import find_hunks
-from multicast_harness._internal.workflows.case.site_needs import SiteNeeds
-from multicast_harness._internal.workflows.needs import start_comparison
-from multicast_harness._internal.workflows.needs.assessment import Assessment
-from multicast_harness._internal.workflows.needs.evidence import read_evidence
-from multicast_harness._internal.workflows.needs.versions import resolve_versions
-from multicast_harness._internal.workflows.planned.apply import apply_change
-from multicast_harness._internal.workflows.procedures.recorded_state import with_recorded_state
 
 from support.sites import collected_sites
 from support.sites.collected_sites import INTERFACES, NODES, WORKING, write_site

@@ -11,8 +11,8 @@ from pathlib import Path
 import multicast_harness as mcast
 import pytest
 from multicast_harness._internal.cli import execute
-from multicast_harness._internal.diagnostics.diagnosis.rule_types import define
-from multicast_harness._internal.diagnostics.diagnosis.topics.simulation import predicted
+from multicast_harness._internal.diagnosis.rule_types import define
+from multicast_harness._internal.diagnosis.topics.simulation import predicted
 from multicast_harness._internal.errors import ExitCode
 
 from tests.model.diagnosis.case_files import NODES, WHOLE, corosync_conf, quorumtool, switch, write_archive
@@ -178,7 +178,7 @@ def test_an_interface_that_was_down_is_replayed_and_not_called_a_reproduction(tm
 
 
 def test_the_model_supplies_a_cause_that_no_rule_finds(shut_port, monkeypatch):
-    engine = sys.modules["multicast_harness._internal.diagnostics.diagnosis.diagnose"]
+    engine = sys.modules["multicast_harness._internal.diagnosis.diagnose"]
     model_only = [define(known.kind, *predicted(known.kind.key)) for known in engine.DEFINITIONS]
     monkeypatch.setattr(engine, "DEFINITIONS", model_only)
     (cause,) = mcast.diagnose_case(shut_port).report.causes

@@ -7,17 +7,17 @@ import multicast_harness as mcast
 import pytest
 from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.link_directions import Delivery, Direction
+from multicast_harness._internal.case.loss_trace import with_directions
+from multicast_harness._internal.changes.needs.cablings.search import Cablings
+from multicast_harness._internal.changes.needs.start_comparison import agrees_with_evidence
+from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery, Direction
 from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.health.comparison import Aspect
+from multicast_harness._internal.health.observation import observe
 from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.workflows.case.loss_trace import with_directions
-from multicast_harness._internal.workflows.health.comparison import Aspect
-from multicast_harness._internal.workflows.health.observation import observe
-from multicast_harness._internal.workflows.needs.cablings.search import Cablings
-from multicast_harness._internal.workflows.needs.start_comparison import agrees_with_evidence
-from multicast_harness._internal.workflows.trial import TimedBatch
+from multicast_harness._internal.testing.trial import TimedBatch
 
 from support.sites.collected_sites import write_site
 from support.sites.symptom_sites import PHASES, Evidence, Fault, write_case

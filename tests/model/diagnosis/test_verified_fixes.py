@@ -15,13 +15,13 @@ from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.reporting.timeline.builder import build_timeline
-from multicast_harness._internal.workflows.audit import run as audit_run
-from multicast_harness._internal.workflows.audit.model import RemedyKind
-from multicast_harness._internal.workflows.audit.remedies import Candidate
-from multicast_harness._internal.workflows.fix.candidates import candidate_changes
-from multicast_harness._internal.workflows.fix.cluster_guard import ClusterGuard
-from multicast_harness._internal.workflows.fix.result import LabProof
-from multicast_harness._internal.workflows.fix.search import apply_changes
+from multicast_harness._internal.search.audit import run as audit_run
+from multicast_harness._internal.search.audit.model import RemedyKind
+from multicast_harness._internal.search.audit.remedies import Candidate
+from multicast_harness._internal.search.fix.candidates import candidate_changes
+from multicast_harness._internal.search.fix.cluster_guard import ClusterGuard
+from multicast_harness._internal.search.fix.result import LabProof
+from multicast_harness._internal.search.fix.search import apply_changes
 
 SWITCH = "switches: {sw1: {profile: class-d}}"
 SUSPECTED = f"""

@@ -2,8 +2,8 @@
 
 import pytest
 from multicast_harness import import_configurations
+from multicast_harness._internal.case.attribution import UNCLASSIFIED, explained_causes
 from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.workflows.case.attribution import UNCLASSIFIED, explained_causes
 
 from support.sites.pasted_sessions import KNET_CONF, NODES, write
 

@@ -6,7 +6,7 @@ from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.plan.vendor_defaults import _QUERIER, _TOPIC_OF
 from multicast_harness._internal.scenario.missing_files import describe_missing
 from multicast_harness._internal.scenario.profiles import load
-from multicast_harness._internal.workflows.fix.result import LabProof
+from multicast_harness._internal.search.fix.result import LabProof
 
 BONDED = """\
 scenario: a bond whose second switch port lacks the VLAN

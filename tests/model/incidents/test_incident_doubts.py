@@ -6,7 +6,7 @@ from dataclasses import replace
 import multicast_harness as mcast
 import pytest
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.workflows.case.incident import experiment, result
+from multicast_harness._internal.case.incident import experiment, result
 
 from support.sites.past_incidents import NODES, carrier, isolation, write_blocked_flap, write_site
 

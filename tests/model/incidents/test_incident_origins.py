@@ -2,8 +2,8 @@
 
 import multicast_harness as mcast
 import pytest
-from multicast_harness._internal.diagnostics.diagnosis.incidents.switch_triggers import log_offset
-from multicast_harness._internal.diagnostics.diagnosis.incidents.triggers import find_triggers
+from multicast_harness._internal.diagnosis.incidents.switch_triggers import log_offset
+from multicast_harness._internal.diagnosis.incidents.triggers import find_triggers
 
 from support.sites.past_incidents import NODES, carrier, isolation, link_outage, write_site
 

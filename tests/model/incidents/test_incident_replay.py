@@ -4,11 +4,11 @@ import json
 
 import multicast_harness as mcast
 import pytest
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.triggers import Trigger, TriggerKind
+from multicast_harness._internal.case.incident import experiment, replay
+from multicast_harness._internal.case.regression import NoScenarioError
+from multicast_harness._internal.case.run import CaseInterrupt
 from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.workflows.case.incident import experiment, replay
-from multicast_harness._internal.workflows.case.regression import NoScenarioError
-from multicast_harness._internal.workflows.case.run import CaseInterrupt
+from multicast_harness._internal.facts.triggers import Trigger, TriggerKind
 
 from support.sites.past_incidents import (
     NODES,

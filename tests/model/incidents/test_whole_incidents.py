@@ -4,7 +4,7 @@ from datetime import timedelta
 
 import multicast_harness as mcast
 import pytest
-from multicast_harness._internal.diagnostics.diagnosis.cause_types import Level
+from multicast_harness._internal.diagnosis.cause_types import Level
 
 from support.sites.past_incidents import (
     NODES,

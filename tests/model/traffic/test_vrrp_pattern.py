@@ -6,7 +6,7 @@ from multicast_harness._internal.engine.model.limits import _firewalls
 from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.plan.build import build, build_all
 from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.workflows.fix.candidates import candidate_changes
+from multicast_harness._internal.search.fix.candidates import candidate_changes
 
 from support.scenarios.filter_cases import VRRP_SCENARIO
 

@@ -8,13 +8,13 @@ from pathlib import Path
 import pytest
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.cli import execute
+from multicast_harness._internal.emit.data import required_ways
+from multicast_harness._internal.emit.model import Kind
 from multicast_harness._internal.engine.batch import alternatives as search_module
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.ingest.configs.read import read
 from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
 from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.workflows.emit.data import required_ways
-from multicast_harness._internal.workflows.emit.model import Kind
 
 pytestmark = pytest.mark.usefixtures("default_alternatives")
 

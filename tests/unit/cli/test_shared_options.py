@@ -21,7 +21,7 @@ from multicast_harness._internal.cli.scenarios import what_if
 from multicast_harness._internal.cli.setup.profiles import load_profile
 from multicast_harness._internal.cli.shared import common, progress
 from multicast_harness._internal.cli.shared.value_types import Duration, PlatformChoice
-from multicast_harness._internal.diagnostics.collect.arguments import parse_arguments
+from multicast_harness._internal.collect.arguments import parse_arguments
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.ingest.configs.read import PLATFORMS
 from multicast_harness._internal.site_options import PLATFORM_PROFILES

@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 from multicast_harness._internal.cli import execute
-from multicast_harness._internal.diagnostics.diagnosis.causes import KNOWN_CAUSES
+from multicast_harness._internal.diagnosis.causes import KNOWN_CAUSES
 from multicast_harness._internal.errors import ExitCode
 
 Mcast = Callable[..., Any]

@@ -56,7 +56,7 @@ FOR_FEW = (
 FOR_OTHER_COMMANDS = (
     "pytest",
     "multicast_harness._internal.ingest.outputs",
-    "multicast_harness._internal.diagnostics.diagnosis",
+    "multicast_harness._internal.diagnosis",
 )
 
 
@@ -107,7 +107,7 @@ def test_diagnosis_with_fix_and_page_imports_only_what_its_input_needs(tmp_path:
         "diagnose", str(case / "old"), str(case / "omping.txt"), "--within", "600", *outputs, exit_code=1
     )
 
-    assert {f"{INTERNAL}.workflows.emit.differences.junos", f"{INTERNAL}.reporting.diagram.rows"} <= modules
+    assert {f"{INTERNAL}.emit.differences.junos", f"{INTERNAL}.reporting.diagram.rows"} <= modules
     unneeded = ("emit.differences.cisco", "change_check.gate", "replica.kernel_state")
     assert not modules & {*FOR_LABS, *(f"{INTERNAL}.workflows.{name}" for name in unneeded)}
 

@@ -4,7 +4,12 @@ from importlib.util import find_spec
 from pathlib import Path
 
 import multicast_harness
-from multicast_harness._compat._modules import MOVED_SINCE_C5071BA, MOVED_SINCE_E6DBEE6
+from multicast_harness._compat._modules import (
+    MOVED_SINCE_C5071BA,
+    MOVED_SINCE_E6DBEE6,
+    _translate,
+    since_e6dbee6,
+)
 
 PACKAGE = Path(multicast_harness.__file__).parent / "_internal"
 
@@ -17,9 +22,10 @@ def source_of(module):
 def test_every_old_path_leads_to_its_current_module():
     assert len(MOVED_SINCE_E6DBEE6) > 300
     for old, new in (MOVED_SINCE_E6DBEE6 | MOVED_SINCE_C5071BA).items():
-        current = source_of(MOVED_SINCE_C5071BA.get(new, new))
+        current = source_of(_translate(new, MOVED_SINCE_C5071BA))
         assert Path(find_spec(f"multicast_harness.{old}").origin) == current, old
 
 
 def test_no_old_path_is_reused():
-    assert [old for old in MOVED_SINCE_E6DBEE6 | MOVED_SINCE_C5071BA if source_of(old)] == []
+    existing = [old for old in MOVED_SINCE_E6DBEE6 | MOVED_SINCE_C5071BA if source_of(old)]
+    assert [old for old in existing if since_e6dbee6(old) != f"_internal.{old}"] == []

@@ -10,9 +10,9 @@ import click
 import pytest
 from multicast_harness._internal import pytest_plugin
 from multicast_harness._internal.cli import cli, execute
-from multicast_harness._internal.diagnostics.tools import listen, omping_arguments
 from multicast_harness._internal.errors import ExitCode, ScenarioError
 from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.probes import listen, omping_arguments
 from multicast_harness._internal.scenario.loader import files, load
 from multicast_harness._internal.scenario.profiles import read_profile
 from multicast_harness._internal.scenario.schema import schema_for_scenarios

@@ -8,14 +8,14 @@ import sys
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.diagnostics.diagnosis.facts import QuerierSeen
+from multicast_harness._internal.emit import data
+from multicast_harness._internal.emit.model import Kind
+from multicast_harness._internal.facts import QuerierSeen
 from multicast_harness._internal.ingest.configs import read as configurations
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness._internal.ingest.outputs import read
 from multicast_harness._internal.ingest.outputs.base.output_format import build_prefilter
 from multicast_harness._internal.site.devices import State
-from multicast_harness._internal.workflows.emit import data
-from multicast_harness._internal.workflows.emit.model import Kind
 
 ROOT = Path(__file__).parents[3]
 PAGE = (ROOT / "docs/internals/extending.md").read_text(encoding="utf-8")

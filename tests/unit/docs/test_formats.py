@@ -20,12 +20,12 @@ from multicast_harness._internal.analysis.comparison.model import (
 from multicast_harness._internal.analysis.observations.model import Record
 from multicast_harness._internal.analysis.observations.record import KINDS
 from multicast_harness._internal.cli import execute
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.experiments import ResetSetting
-from multicast_harness._internal.diagnostics.diagnosis.facts import DescribedFact
+from multicast_harness._internal.facts import DescribedFact
+from multicast_harness._internal.facts.experiments import ResetSetting
 from multicast_harness._internal.net.protocols.causes import Cause
 from multicast_harness._internal.reporting.text.comparison import as_data
 from multicast_harness._internal.scenario.profiles import load
-from multicast_harness._internal.workflows.platforms.table import HEADINGS, Row, data
+from multicast_harness._internal.testing.platforms.table import HEADINGS, Row, data
 
 PAGE = (Path(__file__).parents[3] / "docs/reference/formats.md").read_text(encoding="utf-8")
 

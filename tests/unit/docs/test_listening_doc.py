@@ -6,11 +6,11 @@ import textwrap
 from ipaddress import ip_address
 from pathlib import Path
 
-from multicast_harness._internal.diagnostics.tools.listen import main
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.wire import ethernet, ipv4
 from multicast_harness._internal.net.wire.membership import Query, Report
 from multicast_harness._internal.net.wire.pcap import PcapWriter
+from multicast_harness._internal.probes.listen import main
 
 from support.processes.transcripts import matches
 

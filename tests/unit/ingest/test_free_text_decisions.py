@@ -4,10 +4,10 @@ import json
 
 import pytest
 from multicast_harness._internal.cli import execute
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.firewall import FirewallRules
-from multicast_harness._internal.diagnostics.diagnosis.review.summary import review
-from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.host_firewall import HostFirewalls
+from multicast_harness._internal.diagnosis.review.summary import review
+from multicast_harness._internal.diagnosis.topics.firewall.host_firewall import HostFirewalls
 from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.facts.firewall import FirewallRules
 from multicast_harness._internal.ingest.outputs.read import read
 from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.net.protocols.firewall.rules import Action

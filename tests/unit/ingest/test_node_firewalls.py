@@ -4,6 +4,7 @@ from ipaddress import ip_address, ip_interface
 
 import pytest
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.emit.hosts import _of_firewall
 from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.ingest.node_firewalls import (
     SiteFirewalls,
@@ -13,7 +14,6 @@ from multicast_harness._internal.ingest.node_firewalls import (
 from multicast_harness._internal.net.protocols.firewall.packet import ICMP, TCP, UDP, Direction, Packet, State
 from multicast_harness._internal.scenario.sections.network import Firewall
 from multicast_harness._internal.site.linux_commands import check_command
-from multicast_harness._internal.workflows.emit.hosts import _of_firewall
 
 from tests.unit.ingest.cluster_files import CLUSTER
 

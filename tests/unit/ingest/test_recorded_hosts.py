@@ -6,7 +6,7 @@ from ipaddress import ip_address
 import pytest
 from multicast_harness._internal.ingest.bundles import open_inputs
 from multicast_harness._internal.ingest.bundles.limits import InputFileError
-from multicast_harness._internal.workflows.replica.kernel_state.hosts import Snapshots
+from multicast_harness._internal.replica.kernel_state.hosts import Snapshots
 
 from support.sites.recorded_interfaces import PORT, RULES, UP, bonded, bridged, link, plain
 

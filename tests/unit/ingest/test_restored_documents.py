@@ -4,19 +4,19 @@ import json
 
 import pytest
 from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.scenario.cluster_config.corosync_safety import unsafe_lines
-from multicast_harness._internal.secrets import redact_rules
-from multicast_harness._internal.workflows.replica.kernel_state.daemon_files import (
+from multicast_harness._internal.replica.kernel_state.daemon_files import (
     AUTHKEY,
     COROSYNC,
     HOSTS,
     KEEPALIVED,
 )
-from multicast_harness._internal.workflows.replica.kernel_state.documents import (
+from multicast_harness._internal.replica.kernel_state.documents import (
     document_suspects,
     read_documents,
     share_unknown_keys,
 )
+from multicast_harness._internal.scenario.cluster_config.corosync_safety import unsafe_lines
+from multicast_harness._internal.secrets import redact_rules
 
 from support.sites.recorded_documents import NFT, NODE, SAVE, corosync, nft
 

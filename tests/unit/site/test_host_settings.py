@@ -3,8 +3,8 @@
 from ipaddress import ip_address
 
 import pytest
+from multicast_harness._internal.rollouts.rehearsal.host_links import host_table
 from multicast_harness._internal.site.host_files import effective_entries
-from multicast_harness._internal.workflows.rehearsal.host_links import host_table
 
 from support.sites.rehearsed_hosts import linux_bridge, parse_host, stanza
 

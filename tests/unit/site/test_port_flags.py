@@ -3,12 +3,12 @@
 import re
 
 import pytest
-from multicast_harness._internal.diagnostics.diagnosis.causes import KNOWN_CAUSES
-from multicast_harness._internal.diagnostics.diagnosis.facts import PortRestriction
+from multicast_harness._internal.diagnosis.causes import KNOWN_CAUSES
+from multicast_harness._internal.emit.model import Kind
+from multicast_harness._internal.facts import PortRestriction
 from multicast_harness._internal.scenario.sections.switch_ports import SwitchPort
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.port_flags import PORT_FLAGS, enabled_flags
-from multicast_harness._internal.workflows.emit.model import Kind
 
 
 @pytest.mark.parametrize("flag", PORT_FLAGS, ids=lambda flag: flag.key)

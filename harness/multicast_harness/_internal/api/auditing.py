@@ -6,10 +6,10 @@ from dataclasses import replace
 
 from multicast_harness._internal.api.scenarios import Source, variant_of
 from multicast_harness._internal.api.site_options import parse_site_options
+from multicast_harness._internal.changes.planned.origin import apply_to_origin
 from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.workflows.audit import run
-from multicast_harness._internal.workflows.audit.model import AuditResult
-from multicast_harness._internal.workflows.planned.origin import apply_to_origin
+from multicast_harness._internal.search.audit import run
+from multicast_harness._internal.search.audit.model import AuditResult
 
 
 def audit(

@@ -8,6 +8,8 @@ from dataclasses import replace
 from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.api.scenarios import Source, check_backend, plan_of, variant_of
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.changes.fix_commands import FixCommands
+from multicast_harness._internal.emit.data import switches
 from multicast_harness._internal.engine.batch.alternatives import plan_sensitivity
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.engine.runner import backends
@@ -22,10 +24,8 @@ from multicast_harness._internal.plan.relevance import relevant_assumptions
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.model import VariantRole
-from multicast_harness._internal.site_options import resolve_platform
-from multicast_harness._internal.workflows.emit.data import switches
-from multicast_harness._internal.workflows.fix.result import FixResult, LabProof
-from multicast_harness._internal.workflows.fix.search import (
+from multicast_harness._internal.search.fix.result import FixResult, LabProof
+from multicast_harness._internal.search.fix.search import (
     Fix,
     SearchResult,
     apply_changes,
@@ -34,8 +34,8 @@ from multicast_harness._internal.workflows.fix.search import (
     inconclusive_results,
     predicted_status,
 )
-from multicast_harness._internal.workflows.fix.side_effects import unproven_effects
-from multicast_harness._internal.workflows.fix_commands import FixCommands
+from multicast_harness._internal.search.fix.side_effects import unproven_effects
+from multicast_harness._internal.site_options import resolve_platform
 
 _EXPECTS_FAULT = (
     'the variant {} has the role "fault", so its expectations describe the symptom; '

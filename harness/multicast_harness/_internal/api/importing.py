@@ -8,6 +8,11 @@ from pathlib import Path
 
 from multicast_harness._internal.api.scenarios import FilePath, store_scenario
 from multicast_harness._internal.api.site_options import parse_site_options
+from multicast_harness._internal.changes.planned.origin import (
+    fencing_policy,
+    measured_profiles,
+    with_origin,
+)
 from multicast_harness._internal.errors import ArgumentError, ScenarioError
 from multicast_harness._internal.ingest.bundles import InputFileError
 from multicast_harness._internal.ingest.draft.measured_profiles import assign_profiles, split_option
@@ -22,19 +27,14 @@ from multicast_harness._internal.ingest.draft.reimport.updates import (
 from multicast_harness._internal.ingest.draft.text import scenario_text
 from multicast_harness._internal.ingest.file_parser import FileStatus
 from multicast_harness._internal.ingest.load import Site, load_site
-from multicast_harness._internal.scenario.loader import LoadedVariant, examine
-from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
-from multicast_harness._internal.workflows.planned.origin import (
-    fencing_policy,
-    measured_profiles,
-    with_origin,
-)
-from multicast_harness._internal.workflows.valid_draft import (
+from multicast_harness._internal.ingest.valid_draft import (
     ValidDraft,
     draft_site,
     valid_draft,
     with_profiles,
 )
+from multicast_harness._internal.scenario.loader import LoadedVariant, examine
+from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
 
 
 def import_configurations(

@@ -10,6 +10,6 @@ def inspector_for(plan: Plan) -> HostInspector | None:
     """Return the inspector for a lab run, or None if the plan knows the state of all relevant hosts."""
     if not inspected_hosts(plan):
         return None
-    from multicast_harness._internal.workflows.case.lab_inspector import LabInspector  # noqa: PLC0415  most plans need none
+    from multicast_harness._internal.case.lab_inspector import LabInspector  # noqa: PLC0415  most plans need none
 
     return LabInspector()

@@ -14,20 +14,20 @@ from multicast_harness._internal.api.changes import (
 )
 from multicast_harness._internal.api.scenarios import FilePath
 from multicast_harness._internal.api.site_options import as_strings, parse_site_options
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.workflows.change_check.acceptance import parse_acceptance
-from multicast_harness._internal.workflows.change_check.check_result import CheckResult
-from multicast_harness._internal.workflows.change_check.load_check import (
+from multicast_harness._internal.changes.change_check.acceptance import parse_acceptance
+from multicast_harness._internal.changes.change_check.check_result import CheckResult
+from multicast_harness._internal.changes.change_check.load_check import (
     decline_to_load,
     load_in_namespace,
 )
-from multicast_harness._internal.workflows.change_check.losses import IntendedLoss
-from multicast_harness._internal.workflows.change_check.report import ChangeReport
-from multicast_harness._internal.workflows.rehearsal.end_state import EndStateCheck
-from multicast_harness._internal.workflows.rehearsal.given_steps import read_steps
-from multicast_harness._internal.workflows.rehearsal.inputs import read_inputs
-from multicast_harness._internal.workflows.rehearsal.result import Rehearsal
-from multicast_harness._internal.workflows.rehearsal.workflow import RehearsalRequest, run_rehearsal
+from multicast_harness._internal.changes.change_check.losses import IntendedLoss
+from multicast_harness._internal.changes.change_check.report import ChangeReport
+from multicast_harness._internal.errors import ArgumentError
+from multicast_harness._internal.rollouts.rehearsal.end_state import EndStateCheck
+from multicast_harness._internal.rollouts.rehearsal.given_steps import read_steps
+from multicast_harness._internal.rollouts.rehearsal.inputs import read_inputs
+from multicast_harness._internal.rollouts.rehearsal.result import Rehearsal
+from multicast_harness._internal.rollouts.rehearsal.workflow import RehearsalRequest, run_rehearsal
 
 
 def rehearse(  # noqa: PLR0913  one parameter for each option

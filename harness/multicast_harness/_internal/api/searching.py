@@ -14,11 +14,11 @@ from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
 from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.workflows.search.expectations import ScenarioSubject
-from multicast_harness._internal.workflows.search.loop import Budget, Search, Subject
-from multicast_harness._internal.workflows.search.nemesis import Experiment, FunctionSubject, Invariant
-from multicast_harness._internal.workflows.search.result import SearchResult
-from multicast_harness._internal.workflows.search.space import Faults
+from multicast_harness._internal.search.faults.expectations import ScenarioSubject
+from multicast_harness._internal.search.faults.loop import Budget, Search, Subject
+from multicast_harness._internal.search.faults.nemesis import Experiment, FunctionSubject, Invariant
+from multicast_harness._internal.search.faults.result import SearchResult
+from multicast_harness._internal.search.faults.space import Faults
 
 SCHEDULES_FOLDER = "fault-schedules"
 _RUNS_FOLDER = ".search"

@@ -8,9 +8,9 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import BridgeVlans, Interface
-from multicast_harness._internal.diagnostics.diagnosis.facts import Fact
-from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_state import HostState
+from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostState
+from multicast_harness._internal.facts import Fact
+from multicast_harness._internal.facts.hosts import BridgeVlans, Interface
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness._internal.ingest.configs.linux.decisions import UNKNOWN_COMMAND

@@ -11,9 +11,9 @@ from functools import cached_property
 from pathlib import Path
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.diagnostics.diagnosis.facts import Place
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
 from multicast_harness._internal.errors import HarnessError, ScenarioError
+from multicast_harness._internal.facts import Place
+from multicast_harness._internal.facts.gaps import Gap, GapKind
 from multicast_harness._internal.ingest.bundles import (
     STDIN,
     InputFileError,
@@ -417,7 +417,7 @@ def _is_long_log(member: Member) -> bool:
 
 def _parse_capture(member: Member, source: str, problems: list[Assumption]) -> ParsedOutput:
     """Analyse a capture as ``mcast listen --read`` does. The section's range counts frames, not lines."""
-    from multicast_harness._internal.diagnostics.diagnosis.listener_facts import facts_from_summary  # noqa: PLC0415
+    from multicast_harness._internal.diagnosis.listener_facts import facts_from_summary  # noqa: PLC0415
     from multicast_harness._internal.net.protocols.listening.listener import Listener  # noqa: PLC0415  rarely needed
     from multicast_harness._internal.net.wire import pcap  # noqa: PLC0415
 

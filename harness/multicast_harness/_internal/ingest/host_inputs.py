@@ -13,9 +13,9 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, field
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import BridgeVlans, Interface
-from multicast_harness._internal.diagnostics.diagnosis.facts import Fact
-from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_state import HostState
+from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostState
+from multicast_harness._internal.facts import Fact
+from multicast_harness._internal.facts.hosts import BridgeVlans, Interface
 from multicast_harness._internal.ingest.bundles import Inputs, Member, MemberKind
 from multicast_harness._internal.ingest.bundles.content import from_bytes
 from multicast_harness._internal.ingest.bundles.file_sets import join_network_files

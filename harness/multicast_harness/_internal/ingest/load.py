@@ -16,11 +16,11 @@ from functools import cached_property
 from pathlib import Path
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import BridgeVlans, Interface
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import CorosyncVersion
-from multicast_harness._internal.diagnostics.diagnosis.facts import Fact
-from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_paths import stopped_hosts
+from multicast_harness._internal.diagnosis.fact_index import FactIndex
+from multicast_harness._internal.diagnosis.topics.hosts.host_paths import stopped_hosts
+from multicast_harness._internal.facts import Fact
+from multicast_harness._internal.facts.hosts import BridgeVlans, Interface
+from multicast_harness._internal.facts.traffic import CorosyncVersion
 from multicast_harness._internal.ingest.bundles import (
     STDIN,
     InputFileError,

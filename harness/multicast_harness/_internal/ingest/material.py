@@ -7,11 +7,11 @@ from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.flows import FlowSpecified
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import LearnedAddress
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.log_context import LogContext
-from multicast_harness._internal.diagnostics.diagnosis.facts import Fact
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import GapKind
+from multicast_harness._internal.facts import Fact
+from multicast_harness._internal.facts.flows import FlowSpecified
+from multicast_harness._internal.facts.gaps import GapKind
+from multicast_harness._internal.facts.hosts import LearnedAddress
+from multicast_harness._internal.facts.log_context import LogContext
 from multicast_harness._internal.ingest.bundles import STDIN, InputFileError, Inputs, Member, MemberKind
 from multicast_harness._internal.ingest.file_parser import MAX_OUTPUT_BYTES, FileParser, unreadable
 from multicast_harness._internal.ingest.host_inputs import applied_network_files

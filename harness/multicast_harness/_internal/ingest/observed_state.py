@@ -5,25 +5,25 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.diagnostics.diagnosis import diagnose
-from multicast_harness._internal.diagnostics.diagnosis.cause_types import Level
-from multicast_harness._internal.diagnostics.diagnosis.causes import MODELLED_CAUSES
-from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
-    CorosyncUnreachable,
-    KnetLink,
-    QuorumDevice,
-)
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import NodeLog
-from multicast_harness._internal.diagnostics.diagnosis.facts import (
+from multicast_harness._internal.diagnosis import diagnose
+from multicast_harness._internal.diagnosis.cause_types import Level
+from multicast_harness._internal.diagnosis.causes import MODELLED_CAUSES
+from multicast_harness._internal.diagnosis.fact_index import FactIndex
+from multicast_harness._internal.diagnosis.removals import without_removed
+from multicast_harness._internal.diagnosis.review.summary import review
+from multicast_harness._internal.facts import (
     ClusterLink,
     ClusterSeen,
     Fact,
     TotemSettings,
 )
-from multicast_harness._internal.diagnostics.diagnosis.removals import without_removed
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
-from multicast_harness._internal.diagnostics.diagnosis.review.summary import review
+from multicast_harness._internal.facts.gaps import Gap, GapKind
+from multicast_harness._internal.facts.hosts import (
+    CorosyncUnreachable,
+    KnetLink,
+    QuorumDevice,
+)
+from multicast_harness._internal.facts.logs import NodeLog
 from multicast_harness._internal.ingest.bundles import STDIN
 from multicast_harness._internal.ingest.host_inputs import CLUSTER_FILES
 from multicast_harness._internal.ingest.material import LineKey, Material

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from ipaddress import ip_address
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import VrrpInUse
+from multicast_harness._internal.facts.traffic import VrrpInUse
 from multicast_harness._internal.ingest.bundles import InputFileError, Inputs, Member
 from multicast_harness._internal.ingest.bundles.service_files import all_files, firewalld_item, is_ceph_file
 from multicast_harness._internal.ingest.configs.linux.ceph import parse_ceph
@@ -21,7 +21,7 @@ from multicast_harness._internal.ingest.configs.linux.compiled_rules import (
 from multicast_harness._internal.ingest.configs.linux.firewalld import compile_firewalld
 from multicast_harness._internal.ingest.configs.linux.firewalld_files import MAIN_FILE, UNREADABLE, ConfigFile
 from multicast_harness._internal.ingest.configs.linux.firewalld_names import DEFAULT_ZONE
-from multicast_harness._internal.ingest.configs.linux.proxmox_files import Problem
+from multicast_harness._internal.ingest.configs.linux.proxmox.files import Problem
 from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.evidence import HostRules

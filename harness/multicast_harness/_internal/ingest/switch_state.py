@@ -6,8 +6,8 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.switch_state import SystemMtu
-from multicast_harness._internal.diagnostics.diagnosis.facts import Fact
+from multicast_harness._internal.facts import Fact
+from multicast_harness._internal.facts.switch_state import SystemMtu
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.file_parser import InputFile
 from multicast_harness._internal.site.devices import STANDARD_MTU

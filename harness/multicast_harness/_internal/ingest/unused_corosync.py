@@ -5,20 +5,20 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.diagnostics.diagnosis.canonical import parse_ip_address
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
+from multicast_harness._internal.diagnosis.traffic import find_traffic
+from multicast_harness._internal.facts import ClusterSeen, Fact
+from multicast_harness._internal.facts.canonical import parse_ip_address
+from multicast_harness._internal.facts.hosts import (
     CorosyncUnreachable,
     KnetLink,
     ServiceState,
 )
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import LogEvent, NodeLog
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.pacemaker import PacemakerProblem
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import (
+from multicast_harness._internal.facts.logs import LogEvent, NodeLog
+from multicast_harness._internal.facts.pacemaker import PacemakerProblem
+from multicast_harness._internal.facts.traffic import (
     ClusterLayout,
     CorosyncVersion,
 )
-from multicast_harness._internal.diagnostics.diagnosis.facts import ClusterSeen, Fact
-from multicast_harness._internal.diagnostics.diagnosis.traffic import find_traffic
 from multicast_harness._internal.ingest.bundles import Inputs
 from multicast_harness._internal.ingest.host_inputs import CLUSTER_FILES
 from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput

@@ -32,7 +32,7 @@ from multicast_harness._internal.scenario.file_names import SUFFIXES
 
 if TYPE_CHECKING:
     from multicast_harness._internal.pytest_plugin.search_fixture import FaultSearch
-    from multicast_harness._internal.workflows.testing import Lab
+    from multicast_harness._internal.testing.fixture import Lab
 
 MARKERS = (
     f"{FIXTURE}(scenario, backend, seeds, delays, shared, output_limit): the lab of the fixture",

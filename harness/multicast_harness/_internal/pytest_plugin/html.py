@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 
+from multicast_harness._internal.changes.advice import declared_advice
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.pytest_plugin import lab_results
@@ -21,7 +22,6 @@ from multicast_harness._internal.reporting.html import target
 from multicast_harness._internal.reporting.html.grid import result_of
 from multicast_harness._internal.reporting.html.report import Run, report
 from multicast_harness._internal.reporting.results import Result, load_test_result
-from multicast_harness._internal.workflows.advice import declared_advice
 
 
 class HtmlReportPlugin:

@@ -35,7 +35,7 @@ from multicast_harness._internal.pytest_plugin.shared import (
     tell,
 )
 from multicast_harness._internal.scenario.variant_path import split
-from multicast_harness._internal.workflows.testing.lab import Lab, open_lab
+from multicast_harness._internal.testing.fixture.lab import Lab, open_lab
 
 ASSUMED_KEY: pytest.StashKey[tuple[Assumption, ...]] = pytest.StashKey()
 """The item stash key for the assumptions of a test whose labs have already closed."""

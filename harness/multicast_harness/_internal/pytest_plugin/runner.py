@@ -21,7 +21,7 @@ from multicast_harness._internal.pytest_plugin.progress import show_progress
 from multicast_harness._internal.pytest_plugin.shard_key import PART_KEY
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.workflows.sharding.durations import DurationRecorder
+    from multicast_harness._internal.testing.sharding.durations import DurationRecorder
 
 
 def runs_folder(config: pytest.Config) -> Path:
@@ -95,6 +95,6 @@ def _measured(config: pytest.Config) -> DurationRecorder | None:
     file: Path | None = config.getoption("--harness-durations")
     if file is None:
         return None
-    from multicast_harness._internal.workflows.sharding.durations import DurationRecorder  # noqa: PLC0415  needed only with this option
+    from multicast_harness._internal.testing.sharding.durations import DurationRecorder  # noqa: PLC0415  needed only with this option
 
     return DurationRecorder(file)

@@ -18,11 +18,11 @@ from multicast_harness._internal.errors import ArgumentError, ExitCode
 from multicast_harness._internal.pytest_plugin import lab_fixture, lab_results
 from multicast_harness._internal.pytest_plugin.progress import show_progress
 from multicast_harness._internal.pytest_plugin.shared import REMARK, SEARCH_FIXTURE, tell
-from multicast_harness._internal.workflows.search.loop import Budget, import_generator
-from multicast_harness._internal.workflows.search.nemesis import Experiment, Invariant
-from multicast_harness._internal.workflows.search.result import ENVIRONMENT_NOTES, SearchFailure, SearchResult
-from multicast_harness._internal.workflows.search.space import Faults
-from multicast_harness._internal.workflows.testing import LabFailure
+from multicast_harness._internal.search.faults.loop import Budget, import_generator
+from multicast_harness._internal.search.faults.nemesis import Experiment, Invariant
+from multicast_harness._internal.search.faults.result import ENVIRONMENT_NOTES, SearchFailure, SearchResult
+from multicast_harness._internal.search.faults.space import Faults
+from multicast_harness._internal.testing.fixture import LabFailure
 
 _PROGRESS_EVERY_S = 10.0
 

@@ -21,10 +21,10 @@ from multicast_harness._internal.pytest_plugin.runner import runs_folder
 from multicast_harness._internal.pytest_plugin.shard_key import PART_KEY
 from multicast_harness._internal.pytest_plugin.shared import TOLD_KEY, tell
 from multicast_harness._internal.scenario.file_names import SUFFIXES
-from multicast_harness._internal.workflows.sharding import durations
-from multicast_harness._internal.workflows.sharding.durations import Durations
-from multicast_harness._internal.workflows.sharding.local_shard import LocalShard
-from multicast_harness._internal.workflows.sharding.partition import parse_shard
+from multicast_harness._internal.testing.sharding import durations
+from multicast_harness._internal.testing.sharding.durations import Durations
+from multicast_harness._internal.testing.sharding.local_shard import LocalShard
+from multicast_harness._internal.testing.sharding.partition import parse_shard
 
 _KNOWN = "harness_durations"
 

@@ -7,8 +7,8 @@ import sys
 
 import pytest
 from multicast_harness._internal.cli import execute
-from multicast_harness._internal.diagnostics.tools.__main__ import TOOLS
 from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.probes.__main__ import TOOLS
 
 pytestmark = pytest.mark.xdist_group("one file with the tools")
 

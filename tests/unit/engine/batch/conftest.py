@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.workflows.what_if.question import Question, read_axes
+from multicast_harness._internal.testing.what_if.question import Question, read_axes
 
 SCENARIO = """\
 scenario: A switch without a querier

@@ -8,7 +8,7 @@ from multicast_harness._internal.engine.batch import cache, questions
 from multicast_harness._internal.engine.batch.cache import Cache
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.workflows.what_if.answer import answers
+from multicast_harness._internal.testing.what_if.answer import answers
 
 AXES = ("seed=1..6", "switches.*.querier=on,off", "traffic.totem.start=0s,400s")
 PREDICTED = 12

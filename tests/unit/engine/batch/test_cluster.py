@@ -20,7 +20,7 @@ from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.engine.batch.dask_cluster import Cluster
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.workflows.what_if.answer import answers
+from multicast_harness._internal.testing.what_if.answer import answers
 
 from support.processes.dask_cluster import dask_cluster
 

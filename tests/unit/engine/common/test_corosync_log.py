@@ -118,7 +118,7 @@ def test_log_is_parsed_into_ring_quorum_link_and_message_events():
 
 @pytest.mark.parametrize("logs_link_up", [True, False])
 def test_link_changes_do_not_depend_on_the_link_up_message(logs_link_up):
-    recorded = Path(__file__).parents[2] / "diagnostics/diagnosis/recorded_logs/restart/n1.txt"
+    recorded = Path(__file__).parents[2] / "diagnosis/recorded_logs/restart/n1.txt"
     parser = CorosyncLines(RING)
     events = list(parser.feed("application: host a id=1"))
     for line in recorded.read_text().splitlines():

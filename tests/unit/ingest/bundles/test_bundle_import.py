@@ -7,7 +7,7 @@ import yaml
 from multicast_harness import check_change, import_configurations, predict
 from multicast_harness._internal.api.importing import imported_text
 from multicast_harness._internal.cli.configs.fix_inputs import _is_scenario
-from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_state import HostState
+from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostState
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.ingest.bundles import InputFileError
 from multicast_harness._internal.ingest.configs.linux.running_state import Listings, build_device

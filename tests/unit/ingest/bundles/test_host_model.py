@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 from multicast_harness import check_change, import_configurations, predict
-from multicast_harness._internal.diagnostics.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnostics.diagnosis.review.hosts import host_gaps
-from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_state import HostState
+from multicast_harness._internal.diagnosis.fact_index import FactIndex
+from multicast_harness._internal.diagnosis.review.hosts import host_gaps
+from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostState
 from multicast_harness._internal.ingest.configs.linux.running_state import (
     RUNNING_STATE,
     Listings,

@@ -1,8 +1,8 @@
 """What ``mcast read`` learns from a switch's configuration."""
 
 import pytest
-from multicast_harness._internal.diagnostics.diagnosis import diagnose
-from multicast_harness._internal.diagnostics.diagnosis.facts import Snooping
+from multicast_harness._internal.diagnosis import diagnose
+from multicast_harness._internal.facts import Snooping
 from multicast_harness._internal.ingest.configs.facts import with_configuration
 from multicast_harness._internal.ingest.configs.read import read as read_configuration
 from multicast_harness._internal.ingest.outputs.read import read

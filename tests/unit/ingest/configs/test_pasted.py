@@ -3,16 +3,16 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.ports import PortTable
-from multicast_harness._internal.diagnostics.diagnosis.facts import (
+from multicast_harness._internal.diagnosis.formatting import describe_fact
+from multicast_harness._internal.facts import (
     Family,
     HostAddress,
     ProbeFigures,
     Snooping,
     TotemSettings,
 )
-from multicast_harness._internal.diagnostics.diagnosis.formatting import describe_fact
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import GapKind
+from multicast_harness._internal.facts.gaps import GapKind
+from multicast_harness._internal.facts.ports import PortTable
 from multicast_harness._internal.ingest.configs.facts import facts
 from multicast_harness._internal.ingest.configs.read import read as read_configuration
 from multicast_harness._internal.ingest.outputs.read import read

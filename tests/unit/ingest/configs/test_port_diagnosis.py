@@ -3,9 +3,9 @@
 import json
 
 import pytest
-from multicast_harness._internal.diagnostics.diagnosis import diagnose, verdict
-from multicast_harness._internal.diagnostics.diagnosis.formatting import fact_data
-from multicast_harness._internal.diagnostics.diagnosis.review.summary import review
+from multicast_harness._internal.diagnosis import diagnose, verdict
+from multicast_harness._internal.diagnosis.formatting import fact_data
+from multicast_harness._internal.diagnosis.review.summary import review
 from multicast_harness._internal.ingest.configs.base import transcribed
 from multicast_harness._internal.ingest.configs.read import read as read_configuration
 from multicast_harness._internal.ingest.load import load_site

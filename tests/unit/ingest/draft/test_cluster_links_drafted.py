@@ -11,7 +11,7 @@ from multicast_harness._internal.plan.resolve.reachability import breadth_first_
 from multicast_harness._internal.plan.topology.next_hops import Routes
 from multicast_harness._internal.scenario.loader import load
 from multicast_harness._internal.scenario.source import read, to_data
-from multicast_harness._internal.workflows.fix.candidates import candidate_changes
+from multicast_harness._internal.search.fix.candidates import candidate_changes
 
 OUTPUT = Path("out.scenario.yaml")
 NODES = (1, 2)

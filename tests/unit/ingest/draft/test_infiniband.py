@@ -1,7 +1,7 @@
 """The import and the diagnosis apply the multicast size limit of IP over InfiniBand."""
 
 import pytest
-from multicast_harness._internal.diagnostics.diagnosis import diagnose
+from multicast_harness._internal.diagnosis import diagnose
 from multicast_harness._internal.ingest.outputs.read import read
 
 NODES = "".join(f"node {{\nname: n{n}\nnodeid: {n}\nring0_addr: 10.0.0.{n}\n}}\n" for n in (1, 2))

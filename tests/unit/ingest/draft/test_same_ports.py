@@ -3,16 +3,16 @@
 from pathlib import Path
 
 import pytest
+from multicast_harness._internal.changes.needs.state import link_addresses
+from multicast_harness._internal.changes.needs.versions import resolve_versions
 from multicast_harness._internal.ingest.draft.bonds import kernel_mode
-from multicast_harness._internal.ingest.draft.site_network.wiring import STAND_IN, Card
 from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.workflows.needs.state import link_addresses
-from multicast_harness._internal.workflows.needs.versions import resolve_versions
-from multicast_harness._internal.workflows.replica.application import Application
-from multicast_harness._internal.workflows.replica.cabling import find_cabling
-from multicast_harness._internal.workflows.replica.kernel_state.model import HostState, RecordedInterface
-from multicast_harness._internal.workflows.replica.segments import find_segments
-from multicast_harness._internal.workflows.valid_draft import draft_site
+from multicast_harness._internal.ingest.site_network.wiring import STAND_IN, Card
+from multicast_harness._internal.ingest.valid_draft import draft_site
+from multicast_harness._internal.replica.application import Application
+from multicast_harness._internal.replica.cabling import find_cabling
+from multicast_harness._internal.replica.kernel_state.model import HostState, RecordedInterface
+from multicast_harness._internal.replica.segments import find_segments
 
 ROOT = Path(__file__).parents[4]
 SITES = (

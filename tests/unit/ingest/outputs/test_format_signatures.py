@@ -3,8 +3,8 @@
 import textwrap
 
 import pytest
-from multicast_harness._internal.diagnostics.diagnosis import diagnose
-from multicast_harness._internal.diagnostics.diagnosis.facts import Members, RouterPorts, Snooping
+from multicast_harness._internal.diagnosis import diagnose
+from multicast_harness._internal.facts import Members, RouterPorts, Snooping
 from multicast_harness._internal.ingest.outputs.read import read
 
 LLDP = """\

@@ -4,11 +4,11 @@ from datetime import UTC, datetime, timedelta, timezone
 from io import BytesIO
 
 import pytest
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import LineOrder
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import EventKind, NodeLog
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.switch_state import SwitchLog
-from multicast_harness._internal.diagnostics.diagnosis.facts import HostFilter
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import GapKind
+from multicast_harness._internal.facts import HostFilter
+from multicast_harness._internal.facts.event_kinds import LineOrder
+from multicast_harness._internal.facts.gaps import GapKind
+from multicast_harness._internal.facts.logs import EventKind, NodeLog
+from multicast_harness._internal.facts.switch_state import SwitchLog
 from multicast_harness._internal.ingest.outputs import log_stream
 from multicast_harness._internal.ingest.outputs.cluster.logs import recorder
 from multicast_harness._internal.ingest.outputs.cluster.logs.recorder import MAX_STATE_EVENTS

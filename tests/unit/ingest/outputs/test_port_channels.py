@@ -3,9 +3,9 @@
 import re
 
 import pytest
-from multicast_harness._internal.diagnostics.diagnosis import diagnose
-from multicast_harness._internal.diagnostics.diagnosis.formatting import describe_fact
-from multicast_harness._internal.diagnostics.diagnosis.review.summary import review
+from multicast_harness._internal.diagnosis import diagnose
+from multicast_harness._internal.diagnosis.formatting import describe_fact
+from multicast_harness._internal.diagnosis.review.summary import review
 from multicast_harness._internal.ingest.outputs.read import read
 
 IOS = """\

@@ -3,8 +3,8 @@
 from ipaddress import IPv4Address
 
 import pytest
-from multicast_harness._internal.diagnostics.diagnosis.facts import HostFilter
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import GapKind
+from multicast_harness._internal.facts import HostFilter
+from multicast_harness._internal.facts.gaps import GapKind
 from multicast_harness._internal.ingest.outputs.read import read
 from multicast_harness._internal.net.protocols.firewall.outcomes import outcome
 from multicast_harness._internal.net.protocols.firewall.packet import Packet

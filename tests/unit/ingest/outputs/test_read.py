@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from multicast_harness._internal.diagnostics.diagnosis import conclusion, diagnose
-from multicast_harness._internal.diagnostics.diagnosis.facts import (
+from multicast_harness._internal.diagnosis import conclusion, diagnose
+from multicast_harness._internal.facts import (
     Family,
     Filtered,
     HostFilter,

@@ -5,8 +5,8 @@ import json
 import textwrap
 
 import pytest
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import NodeLog
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.switch_state import PortState, SwitchLog
+from multicast_harness._internal.facts.logs import NodeLog
+from multicast_harness._internal.facts.switch_state import PortState, SwitchLog
 from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.ingest.outputs.log_stream import read_log
 from multicast_harness._internal.ingest.outputs.read import read

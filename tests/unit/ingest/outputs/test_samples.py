@@ -7,9 +7,9 @@ import re
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.diagnostics.diagnosis import diagnose, verdict
-from multicast_harness._internal.diagnostics.diagnosis.facts import HostAddress, NoQuerier, RouterPorts
-from multicast_harness._internal.diagnostics.diagnosis.formatting import describe_fact
+from multicast_harness._internal.diagnosis import diagnose, verdict
+from multicast_harness._internal.diagnosis.formatting import describe_fact
+from multicast_harness._internal.facts import HostAddress, NoQuerier, RouterPorts
 from multicast_harness._internal.ingest.outputs.read import FORMATS, read
 
 HERE = Path(__file__).parent

@@ -3,16 +3,16 @@
 from datetime import UTC, datetime
 
 import pytest
-from multicast_harness._internal.diagnostics.collect.switches import SWITCHES, format_instructions
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import NodeLog
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.switch_state import (
+from multicast_harness._internal.collect.switches import SWITCHES, format_instructions
+from multicast_harness._internal.facts.gaps import GapKind
+from multicast_harness._internal.facts.logs import NodeLog
+from multicast_harness._internal.facts.switch_state import (
     PortCounters,
     PortStatus,
     SwitchClock,
     SwitchLog,
     SwitchUptime,
 )
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import GapKind
 from multicast_harness._internal.ingest.outputs.read import FORMATS, read
 from multicast_harness._internal.secrets import redact
 

@@ -10,7 +10,7 @@ from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.plan.types.model import ExpectTables, Plan
 from multicast_harness._internal.scenario.loader import load
 from multicast_harness._internal.scenario.values import split_vlan
-from multicast_harness._internal.workflows.what_if.paths import parse
+from multicast_harness._internal.testing.what_if.paths import parse
 
 SCENARIO = """\
 scenario: names with dots

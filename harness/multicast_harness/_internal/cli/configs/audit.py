@@ -30,8 +30,8 @@ from multicast_harness._internal.output import Kind, check_output_folder, write_
 from multicast_harness._internal.reporting.html import target
 from multicast_harness._internal.scenario.file_names import scenario_stem
 from multicast_harness._internal.scenario.loader import BASE, SUFFIX, LoadedVariant
-from multicast_harness._internal.workflows.audit import reproduction
-from multicast_harness._internal.workflows.audit.model import AuditResult
+from multicast_harness._internal.search.audit import reproduction
+from multicast_harness._internal.search.audit.model import AuditResult
 
 _SCENARIO = Kind(name="scenario written by mcast audit", mark=reproduction.MARK)
 _HELP = """Try every single failure, and list those that stall, split or fence a corosync cluster.

@@ -12,9 +12,9 @@ from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.reporting.text.assumptions import block, counted
 from multicast_harness._internal.reporting.text.colour import Painter
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from multicast_harness._internal.search.audit.impact import describe
+from multicast_harness._internal.search.audit.model import AuditResult, AuditStatus, Finding, Trial
 from multicast_harness._internal.terminal import fit_terminal, wrap
-from multicast_harness._internal.workflows.audit.impact import describe
-from multicast_harness._internal.workflows.audit.model import AuditResult, AuditStatus, Finding, Trial
 
 _FORMAT_VERSION = 1
 _MAX_LISTED = 3

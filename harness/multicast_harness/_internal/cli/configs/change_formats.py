@@ -8,23 +8,23 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from multicast_harness._internal.assumptions import Assumption, summarize
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.output import Kind
-from multicast_harness._internal.reporting.html.target import PAGE
-from multicast_harness._internal.reporting.html.templating import render_template
-from multicast_harness._internal.reporting.results import Result
-from multicast_harness._internal.workflows.change_check.line_diff import Unverified
-from multicast_harness._internal.workflows.change_check.report import (
+from multicast_harness._internal.changes.change_check.line_diff import Unverified
+from multicast_harness._internal.changes.change_check.report import (
     ChangeReport,
     ReportSection,
     describe_change,
     location,
 )
-from multicast_harness._internal.workflows.sharding.junit import KIND, junit
-from multicast_harness._internal.workflows.sharding.record import RunResult
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.output import Kind
+from multicast_harness._internal.reporting.html.target import PAGE
+from multicast_harness._internal.reporting.html.templating import render_template
+from multicast_harness._internal.reporting.results import Result
+from multicast_harness._internal.testing.sharding.junit import KIND, junit
+from multicast_harness._internal.testing.sharding.record import RunResult
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.workflows.rehearsal.result import Rehearsal
+    from multicast_harness._internal.rollouts.rehearsal.result import Rehearsal
 
 MARKDOWN = Kind(name="Markdown report written by mcast", starts=(b"<!-- mcast ",))
 HTML, JUNIT = PAGE, KIND

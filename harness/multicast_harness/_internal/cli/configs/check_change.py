@@ -28,7 +28,7 @@ from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.terminal import fit_terminal
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.workflows.change_check.report import ChangeReport
+    from multicast_harness._internal.changes.change_check.report import ChangeReport
 
 _HELP = """Check whether a configuration change makes any host lose traffic within its VLAN.
 

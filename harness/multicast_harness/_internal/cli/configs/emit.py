@@ -9,14 +9,14 @@ import click
 from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.selection import variants
 from multicast_harness._internal.cli.shared.value_types import PlatformChoice
+from multicast_harness._internal.emit import data
+from multicast_harness._internal.emit.network import commands_from_defaults, switch_names
+from multicast_harness._internal.emit.rollout import format_precautions
+from multicast_harness._internal.emit.text import as_data, format_commands, wrap_instructions
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.scenario.source import closest
 from multicast_harness._internal.terminal import terminal_width
-from multicast_harness._internal.workflows.emit import data
-from multicast_harness._internal.workflows.emit.network import commands_from_defaults, switch_names
-from multicast_harness._internal.workflows.emit.rollout import format_precautions
-from multicast_harness._internal.workflows.emit.text import as_data, format_commands, wrap_instructions
 
 _EXAMPLES = """Print the configuration commands for a scenario's switch settings.
 

@@ -30,6 +30,8 @@ from multicast_harness._internal.cli.shared.write_fix_option import (
     write_fix_folder,
     write_fix_option,
 )
+from multicast_harness._internal.emit import data
+from multicast_harness._internal.emit.text import wrap_instructions
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.engine.runner.sensitivity import alternatives_limit
 from multicast_harness._internal.errors import ExitCode
@@ -37,14 +39,12 @@ from multicast_harness._internal.output import check_output_folder
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.reporting.text.assumptions import block, counted
 from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.search.fix.candidates import CandidateChange, Risk
+from multicast_harness._internal.search.fix.result import FixResult
+from multicast_harness._internal.search.fix.search import Fix, SearchResult
+from multicast_harness._internal.search.fix.verification import Verification
 from multicast_harness._internal.terminal import fit_terminal, terminal_width, wrap_lines
 from multicast_harness._internal.text import count
-from multicast_harness._internal.workflows.emit import data
-from multicast_harness._internal.workflows.emit.text import wrap_instructions
-from multicast_harness._internal.workflows.fix.candidates import CandidateChange, Risk
-from multicast_harness._internal.workflows.fix.result import FixResult
-from multicast_harness._internal.workflows.fix.search import Fix, SearchResult
-from multicast_harness._internal.workflows.fix.verification import Verification
 
 _MAX_SHOWN = 5
 _MAX_VALUE_LENGTH = 400

@@ -14,6 +14,7 @@ import click
 from multicast_harness._internal.api.importing import draft_network, imported_text, read_inputs, valid_network
 from multicast_harness._internal.api.site_options import parse_site_options
 from multicast_harness._internal.assumptions import MAX_SHOWN, summarize
+from multicast_harness._internal.changes.planned.origin import with_origin, without_origin
 from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.bundled import InputPath
 from multicast_harness._internal.cli.shared.site_options import site_options
@@ -42,14 +43,13 @@ from multicast_harness._internal.ingest.draft.reimport.updates import (
 from multicast_harness._internal.ingest.draft.text import scenario_text
 from multicast_harness._internal.ingest.file_parser import FileStatus
 from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.ingest.valid_draft import validate_text
 from multicast_harness._internal.output import Kind, check_output, is_same_file, write_output
 from multicast_harness._internal.scenario import source
 from multicast_harness._internal.scenario.file_names import SUFFIXES
 from multicast_harness._internal.scenario.source.decoding import decode
 from multicast_harness._internal.site.names import source_device
 from multicast_harness._internal.site_options import SiteOptions
-from multicast_harness._internal.workflows.planned.origin import with_origin, without_origin
-from multicast_harness._internal.workflows.valid_draft import validate_text
 
 _JSON = Kind(name="JSON file from mcast import", starts=(b"[",), mark='"platform"', suffixes=(".json",))
 _BYTE_ORDER_MARKS = {

@@ -28,7 +28,7 @@ from multicast_harness._internal.scenario.file_names import SUFFIXES
 from multicast_harness._internal.terminal import terminal_width
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.workflows.rehearsal.result import Rehearsal
+    from multicast_harness._internal.rollouts.rehearsal.result import Rehearsal
 
 _HELP = """Rehearse a rollout in a replica of the site, and find an order in which the cluster stays healthy.
 
@@ -136,8 +136,8 @@ def command(
     # These imports take most of a second, so they come after the first progress message.
     from multicast_harness._internal.api.rehearsing import rehearse  # noqa: PLC0415
     from multicast_harness._internal.cli.shared import notices  # noqa: PLC0415
+    from multicast_harness._internal.rollouts.rehearsal.result import SCENARIO, Rehearsal  # noqa: PLC0415
     from multicast_harness._internal.scenario.loader import SUFFIX  # noqa: PLC0415
-    from multicast_harness._internal.workflows.rehearsal.result import SCENARIO, Rehearsal  # noqa: PLC0415
 
     if scenario is not None and not scenario.name.endswith(SUFFIXES):
         raise click.BadParameter(f"the name must end in {SUFFIX}", param_hint="--scenario")
@@ -196,7 +196,7 @@ def _reports(markdown: Path | None, junit: Path | None, html: Path | None) -> li
     if not (markdown or junit or html):
         return []
     from multicast_harness._internal.cli.configs import change_formats as formats  # noqa: PLC0415  slow to import
-    from multicast_harness._internal.workflows.rehearsal.page import format_page  # noqa: PLC0415
+    from multicast_harness._internal.rollouts.rehearsal.page import format_page  # noqa: PLC0415
 
     choices = (
         ("--markdown", markdown, formats.MARKDOWN, formats.format_rehearsal_markdown),

@@ -12,6 +12,9 @@ from typing import Any
 import click
 
 from multicast_harness._internal.api.diagnosing import DEFAULT_WITHIN_S, diagnose_case
+from multicast_harness._internal.case.presentation.text import case_lines
+from multicast_harness._internal.case.regression import SCENARIO, NoScenarioError
+from multicast_harness._internal.case.run import Case, CaseInterrupt
 from multicast_harness._internal.cli.live.read import file_lines, painter, report_unrecognised
 from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.bundled import InputPath
@@ -31,11 +34,8 @@ from multicast_harness._internal.cli.shared.write_fix_option import (
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.output import check_output, check_output_folder, is_same_file, write_output
 from multicast_harness._internal.reporting.html import target
-from multicast_harness._internal.reporting.text.case import case_lines
 from multicast_harness._internal.scenario.file_names import SUFFIXES
 from multicast_harness._internal.scenario.loader import SUFFIX
-from multicast_harness._internal.workflows.case.regression import SCENARIO, NoScenarioError
-from multicast_harness._internal.workflows.case.run import Case, CaseInterrupt
 
 _HELP = """Diagnose a cluster fault from the archives of mcast collect and the switch configurations.
 

@@ -9,8 +9,8 @@ from importlib import import_module
 
 import click
 
-from multicast_harness._internal.diagnostics.tools.__main__ import TOOLS
 from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.probes.__main__ import TOOLS
 
 
 def probe_tool(name: str) -> click.Command:

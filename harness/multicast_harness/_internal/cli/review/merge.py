@@ -21,12 +21,12 @@ from multicast_harness._internal.reporting.html import target
 from multicast_harness._internal.reporting.html.report import Run, report
 from multicast_harness._internal.reporting.results import Result
 from multicast_harness._internal.reporting.text.assumptions import overview
+from multicast_harness._internal.testing.sharding import durations
+from multicast_harness._internal.testing.sharding.junit import KIND, junit
+from multicast_harness._internal.testing.sharding.merge import MergedResults, merge
+from multicast_harness._internal.testing.sharding.record import NAME, RunResult, files
+from multicast_harness._internal.testing.sharding.search import Search, search
 from multicast_harness._internal.text import abbreviate
-from multicast_harness._internal.workflows.sharding import durations
-from multicast_harness._internal.workflows.sharding.junit import KIND, junit
-from multicast_harness._internal.workflows.sharding.merge import MergedResults, merge
-from multicast_harness._internal.workflows.sharding.record import NAME, RunResult, files
-from multicast_harness._internal.workflows.sharding.search import Search, search
 
 _HELP = """Merge the results of jobs that ran with --shard into one HTML report and one JUnit file.
 

@@ -10,6 +10,7 @@ from typing import Any
 
 import click
 
+from multicast_harness._internal.changes.advice import advice_for, declared_advice
 from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.cli.shared.inputs import beside, run_inputs
 from multicast_harness._internal.cli.shared.progress import ProgressLine
@@ -22,7 +23,6 @@ from multicast_harness._internal.reporting.html.grid import result_of
 from multicast_harness._internal.reporting.html.masking import Mask
 from multicast_harness._internal.reporting.html.report import Run, customer_report, report
 from multicast_harness._internal.reporting.results import load_test_result
-from multicast_harness._internal.workflows.advice import advice_for, declared_advice
 
 _MERGE = "merge"
 _MAX_IN_MEMORY = 2

@@ -10,9 +10,9 @@ from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.reporting.html import target
 from multicast_harness._internal.reporting.html.grid import result_of
 from multicast_harness._internal.reporting.text.outcomes import text
-from multicast_harness._internal.workflows.sharding.durations import name_of
-from multicast_harness._internal.workflows.sharding.junit import KIND, junit
-from multicast_harness._internal.workflows.sharding.record import RunResult
+from multicast_harness._internal.testing.sharding.durations import name_of
+from multicast_harness._internal.testing.sharding.junit import KIND, junit
+from multicast_harness._internal.testing.sharding.record import RunResult
 
 _OPTION = "--junit"
 

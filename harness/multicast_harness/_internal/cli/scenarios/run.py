@@ -48,7 +48,7 @@ from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.net.sockets.termination_signals import signals_blocked
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.workflows.sharding.partition import Shard
+    from multicast_harness._internal.testing.sharding.partition import Shard
 
 _EXAMPLES = """Run each variant in a lab, and check which hosts received multicast from which senders, and
 when.
@@ -272,9 +272,9 @@ def _with_real_switch(requests: dict[str, RunRequest], switch: RealSwitch) -> di
 def _write_page(html: Path | None, results: Results) -> None:
     """Write the HTML report, if one was requested."""
     if html is not None:
+        from multicast_harness._internal.changes.advice import declared_advice  # noqa: PLC0415
         from multicast_harness._internal.reporting.html import target  # noqa: PLC0415  needed only with --html
         from multicast_harness._internal.reporting.html.report import report_for_outcomes  # noqa: PLC0415
-        from multicast_harness._internal.workflows.advice import declared_advice  # noqa: PLC0415
 
         target.write(report_for_outcomes(results.outcomes, declared_advice), html, option="--html")
         click.echo(f"report: {html}", err=True)

@@ -17,16 +17,16 @@ from multicast_harness._internal.engine.runner.events import Event, Finished
 from multicast_harness._internal.plan.types.model import Plan
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.workflows.sharding.durations import DurationRecorder
-    from multicast_harness._internal.workflows.sharding.local_shard import LocalShard
-    from multicast_harness._internal.workflows.sharding.partition import Shard
+    from multicast_harness._internal.testing.sharding.durations import DurationRecorder
+    from multicast_harness._internal.testing.sharding.local_shard import LocalShard
+    from multicast_harness._internal.testing.sharding.partition import Shard
 
 
 def parse_shard_option(_context: click.Context, _option: click.Parameter, text: str | None) -> Shard | None:
     """Parse the ``--shard`` option. Raises BadParameter."""
     if text is None:
         return None
-    from multicast_harness._internal.workflows.sharding.partition import parse_shard  # noqa: PLC0415  needed only with --shard
+    from multicast_harness._internal.testing.sharding.partition import parse_shard  # noqa: PLC0415  needed only with --shard
 
     try:
         return parse_shard(text)
@@ -62,13 +62,13 @@ class RunBookkeeper:
         self._measured: DurationRecorder | None = None
         self._part: LocalShard | None = None
         if chosen is not None:
-            from multicast_harness._internal.workflows.sharding.local_shard import LocalShard  # noqa: PLC0415  needed only with --shard
+            from multicast_harness._internal.testing.sharding.local_shard import LocalShard  # noqa: PLC0415  needed only with --shard
 
             self._part = LocalShard(chosen, folder, compare=compare, strict=strict)
             self._part.recorder.mark_pending()
             self.folder = self._part.folder
         elif file is not None:
-            from multicast_harness._internal.workflows.sharding.durations import DurationRecorder  # noqa: PLC0415  rarely needed
+            from multicast_harness._internal.testing.sharding.durations import DurationRecorder  # noqa: PLC0415  rarely needed
 
             self._measured = DurationRecorder(file)
 
@@ -79,7 +79,7 @@ class RunBookkeeper:
         """
         if self._part is None and self._measured is None:
             return selection
-        from multicast_harness._internal.workflows.sharding import durations  # noqa: PLC0415  rarely needed
+        from multicast_harness._internal.testing.sharding import durations  # noqa: PLC0415  rarely needed
 
         self._names = {key: durations.name_of(plan, backend) for key, plan in selection.items()}
         if self._part is None:

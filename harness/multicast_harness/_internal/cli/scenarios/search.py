@@ -17,8 +17,8 @@ from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.cli.shared.value_types import Duration
 from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
 from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.workflows.search.loop import DEFAULT_SCHEDULES, Budget
-from multicast_harness._internal.workflows.search.space import KINDS, Faults
+from multicast_harness._internal.search.faults.loop import DEFAULT_SCHEDULES, Budget
+from multicast_harness._internal.search.faults.space import KINDS, Faults
 
 _HELP = """Search for a sequence of faults that violates a scenario's expectations.
 

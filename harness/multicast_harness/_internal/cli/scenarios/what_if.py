@@ -16,9 +16,9 @@ from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.reporting.text.assumptions import overview
 from multicast_harness._internal.terminal import fit_terminal, terminal_width
-from multicast_harness._internal.workflows.what_if import table
-from multicast_harness._internal.workflows.what_if.answer import Row, answers
-from multicast_harness._internal.workflows.what_if.question import OPTION, Question, Setting, read_axes
+from multicast_harness._internal.testing.what_if import table
+from multicast_harness._internal.testing.what_if.answer import Row, answers
+from multicast_harness._internal.testing.what_if.question import OPTION, Question, Setting, read_axes
 
 MAX_COMBINATIONS = 10_000
 _MAX_REJECTIONS = 10

@@ -28,10 +28,10 @@ from multicast_harness._internal.errors import ArgumentError, ExitCode, HostErro
 from multicast_harness._internal.net.sockets.platform import require_linux
 from multicast_harness._internal.output import OverwriteError, check_output, write_output
 from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.workflows.calibration.bench import DEFAULT_NETWORK, Bench
-from multicast_harness._internal.workflows.calibration.inference import LINK_LOCAL, Finding, infer
-from multicast_harness._internal.workflows.calibration.procedure import MAX_TIMER_S, Procedure
-from multicast_harness._internal.workflows.calibration.profile_file import (
+from multicast_harness._internal.testing.calibration.bench import DEFAULT_NETWORK, Bench
+from multicast_harness._internal.testing.calibration.inference import LINK_LOCAL, Finding, infer
+from multicast_harness._internal.testing.calibration.procedure import MAX_TIMER_S, Procedure
+from multicast_harness._internal.testing.calibration.profile_file import (
     Measurement,
     differs,
     format_profile,
@@ -208,7 +208,7 @@ def _calibrate(
     # These modules can be imported only on Linux.
     from multicast_harness._internal.engine.netns.external.ports import open_ports  # noqa: PLC0415
     from multicast_harness._internal.engine.netns.external.preflight import Preflight  # noqa: PLC0415
-    from multicast_harness._internal.workflows.calibration.driver import run_procedure  # noqa: PLC0415
+    from multicast_harness._internal.testing.calibration.driver import run_procedure  # noqa: PLC0415
 
     line = ProgressLine(sys.stderr, 1)
 

@@ -23,14 +23,14 @@ from multicast_harness._internal.reporting.text import outcomes
 from multicast_harness._internal.scenario import profiles
 from multicast_harness._internal.scenario.profiles import Profile
 from multicast_harness._internal.site_options import resolve_platform
-from multicast_harness._internal.workflows.platforms import table
-from multicast_harness._internal.workflows.platforms.catalogue import (
+from multicast_harness._internal.testing.platforms import table
+from multicast_harness._internal.testing.platforms.catalogue import (
     SITUATIONS,
     Situation,
     plan_of,
     write_scenario,
 )
-from multicast_harness._internal.workflows.platforms.outcome import columns
+from multicast_harness._internal.testing.platforms.outcome import columns
 
 _MAX_DELAY_S = 10.0
 """The longest acceptable scheduling delay, in scenario seconds. It equals the precision of the table."""

@@ -10,8 +10,8 @@ import click
 from multicast_harness._internal.cli.shared import common
 
 if TYPE_CHECKING:
+    from multicast_harness._internal.changes.planned.folder import WrittenFix
     from multicast_harness._internal.site.changes import SiteChange
-    from multicast_harness._internal.workflows.planned.folder import WrittenFix
 
 write_fix_option = click.option(
     "--write-fix",
@@ -25,7 +25,7 @@ write_fix_option = click.option(
 def write_fix_folder(change: SiteChange | None, folder: Path) -> WrittenFix | None:
     """Write a fix. Return None, after printing the reason, if there is no fix that can be written."""
     from multicast_harness._internal.api.writing import write_fix  # noqa: PLC0415  loads the change check
-    from multicast_harness._internal.workflows.planned.folder import UnwritableFixError  # noqa: PLC0415
+    from multicast_harness._internal.changes.planned.folder import UnwritableFixError  # noqa: PLC0415
 
     try:
         return write_fix(change, folder)

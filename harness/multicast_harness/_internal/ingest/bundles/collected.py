@@ -6,7 +6,7 @@ import json
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from multicast_harness._internal.diagnostics.collect.commands import LISTINGS
+from multicast_harness._internal.collect.commands import LISTINGS
 from multicast_harness._internal.ingest.bundles.catalogue import file_kind
 from multicast_harness._internal.ingest.bundles.limits import InputFileError
 from multicast_harness._internal.ingest.bundles.model import (

@@ -13,7 +13,7 @@ from dataclasses import replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.bundles.model import Inputs, Member, Snapshot, Unread
-from multicast_harness._internal.ingest.configs.linux.proxmox_files import (
+from multicast_harness._internal.ingest.configs.linux.proxmox.files import (
     FirewallFile,
     Scope,
     parse_firewall_file,

@@ -9,21 +9,21 @@ from ipaddress import IPv4Interface
 from itertools import islice
 
 from multicast_harness._internal.assumptions import AssumptionTopic
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.ports import PortTable
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.switch_state import LastConfigured
-from multicast_harness._internal.diagnostics.diagnosis.facts import (
+from multicast_harness._internal.diagnosis.topics.ports.restrictions import port_facts
+from multicast_harness._internal.facts import (
     Fact,
     Family,
     Place,
     Snooping,
 )
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import (
+from multicast_harness._internal.facts.gaps import (
     Gap,
     GapKind,
     Selection,
     SwitchSetting,
 )
-from multicast_harness._internal.diagnostics.diagnosis.topics.ports.restrictions import port_facts
+from multicast_harness._internal.facts.ports import PortTable
+from multicast_harness._internal.facts.switch_state import LastConfigured
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness._internal.ingest.configs.base.line_rules import Selector
 from multicast_harness._internal.ingest.configs.base.line_scope import line_scope

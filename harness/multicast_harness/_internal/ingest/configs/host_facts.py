@@ -7,16 +7,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 from ipaddress import ip_interface
 
-from multicast_harness._internal.diagnostics.diagnosis.canonical import parse_ip_address
-from multicast_harness._internal.diagnostics.diagnosis.corosync_settings import corosync_settings
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import ConfiguredInterface
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import (
-    ClusterLayout,
-    ConfiguredLink,
-    ConfiguredNode,
-    RejectedSetting,
-)
-from multicast_harness._internal.diagnostics.diagnosis.facts import (
+from multicast_harness._internal.diagnosis.corosync_settings import corosync_settings
+from multicast_harness._internal.facts import (
     Fact,
     Family,
     HostAddress,
@@ -26,6 +18,14 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     TaggedBridge,
     TotemSettings,
     TunnelGroup,
+)
+from multicast_harness._internal.facts.canonical import parse_ip_address
+from multicast_harness._internal.facts.hosts import ConfiguredInterface
+from multicast_harness._internal.facts.traffic import (
+    ClusterLayout,
+    ConfiguredLink,
+    ConfiguredNode,
+    RejectedSetting,
 )
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness._internal.ingest.configs.linux.bridge_settings import parse_unsigned

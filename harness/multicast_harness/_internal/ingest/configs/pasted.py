@@ -10,8 +10,8 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.diagnostics.diagnosis.facts import Place
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
+from multicast_harness._internal.facts import Place
+from multicast_harness._internal.facts.gaps import Gap, GapKind
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness._internal.ingest.configs.base.platform import Platform
 from multicast_harness._internal.ingest.configs.facts import (

@@ -22,8 +22,8 @@ from multicast_harness._internal.ingest.draft.bonds import bond
 from multicast_harness._internal.ingest.draft.hosts.uplinks import is_host
 from multicast_harness._internal.ingest.draft.model import DraftNode
 from multicast_harness._internal.ingest.draft.progress import DraftProgress
-from multicast_harness._internal.ingest.draft.site_network.queriers import trunks_to_possible_queriers
 from multicast_harness._internal.ingest.draft.vlan import VlanChoice
+from multicast_harness._internal.ingest.site_network.queriers import trunks_to_possible_queriers
 from multicast_harness._internal.site.descriptions import BULK_TRAFFIC, INTERFACE, Certainty
 from multicast_harness._internal.site.names import match_device_name, mentions
 from multicast_harness._internal.site.neighbours import Neighbour, unclaimed_sources

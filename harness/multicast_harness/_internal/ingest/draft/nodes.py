@@ -23,7 +23,7 @@ from multicast_harness._internal.ingest.draft.attachment_points import (
 from multicast_harness._internal.ingest.draft.bonds import HASHING_MODES, bond, is_bond_port
 from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink, is_in_subnet, possible_host_names
 from multicast_harness._internal.ingest.draft.model import DraftNode, ScenarioValue
-from multicast_harness._internal.ingest.draft.site_network.hosts import Host
+from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.secrets import redact
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.descriptions import INTERFACE, SPARE, is_controller

@@ -14,13 +14,13 @@ from multicast_harness._internal.ingest.configs.linux.compiled_rules import (
 )
 from multicast_harness._internal.ingest.configs.linux.firewalld import compile_firewalld
 from multicast_harness._internal.ingest.configs.linux.firewalld_files import ConfigFile
-from multicast_harness._internal.ingest.configs.linux.proxmox_files import (
+from multicast_harness._internal.ingest.configs.linux.proxmox.files import (
     FirewallFile,
     Problem,
     Scope,
     parse_firewall_file,
 )
-from multicast_harness._internal.ingest.configs.linux.proxmox_firewall import (
+from multicast_harness._internal.ingest.configs.linux.proxmox.firewall import (
     USES_NFTABLES,
     Node,
     compile_firewall,

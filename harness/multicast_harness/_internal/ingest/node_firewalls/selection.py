@@ -8,11 +8,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.firewall import AddressSet
+from multicast_harness._internal.facts.firewall import AddressSet
 from multicast_harness._internal.ingest.bundles import Member, MemberKind
 from multicast_harness._internal.ingest.bundles.service_files import PROXMOX_FILE, all_files, firewalld_item
 from multicast_harness._internal.ingest.configs.linux.firewalld_files import ConfigFile
-from multicast_harness._internal.ingest.configs.linux.proxmox_files import Scope, parse_firewall_file
+from multicast_harness._internal.ingest.configs.linux.proxmox.files import Scope, parse_firewall_file
 from multicast_harness._internal.ingest.draft.evidence import HostRules
 from multicast_harness._internal.ingest.draft.firewall.node_rules import unusable_table
 from multicast_harness._internal.ingest.draft.firewall.rule_texts import listing_of

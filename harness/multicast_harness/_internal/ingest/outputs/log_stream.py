@@ -11,9 +11,9 @@ from datetime import datetime
 from itertools import chain
 from typing import IO
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import AdapterNamed
-from multicast_harness._internal.diagnostics.diagnosis.facts import Place
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
+from multicast_harness._internal.facts import Place
+from multicast_harness._internal.facts.gaps import Gap, GapKind
+from multicast_harness._internal.facts.hosts import AdapterNamed
 from multicast_harness._internal.ingest.outputs.base.journal_json import TIMESTAMP_FIELD
 from multicast_harness._internal.ingest.outputs.base.output_format import Block, OutputFormat
 from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput, Section

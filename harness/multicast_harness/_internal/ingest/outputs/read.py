@@ -15,15 +15,15 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import pairwise
 
-from multicast_harness._internal.diagnostics.diagnosis.facts import (
+from multicast_harness._internal.facts import (
     HostAddress,
     HostFilter,
     PeerSilent,
     Place,
     ProbeFigures,
 )
-from multicast_harness._internal.diagnostics.diagnosis.names import join_names
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
+from multicast_harness._internal.facts.gaps import Gap, GapKind
+from multicast_harness._internal.facts.names import join_names
 from multicast_harness._internal.ingest.outputs import embedded_configs
 from multicast_harness._internal.ingest.outputs.base.commands import is_unknown_command, normalise_command
 from multicast_harness._internal.ingest.outputs.base.output_format import (

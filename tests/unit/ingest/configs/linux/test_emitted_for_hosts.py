@@ -1,10 +1,10 @@
 """The lines that ``mcast emit`` has for bridges of hosts are understood where they are kept."""
 
 import pytest
+from multicast_harness._internal.emit import data
+from multicast_harness._internal.emit.model import Kind
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.workflows.emit import data
-from multicast_harness._internal.workflows.emit.model import Kind
 
 VALUES = {
     "bridge": "vmbr0",

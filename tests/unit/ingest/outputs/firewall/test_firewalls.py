@@ -1,9 +1,9 @@
 """Rulesets as firewalld, ufw, Proxmox VE and others write them, in every form that is pasted."""
 
 import pytest
-from multicast_harness._internal.diagnostics.diagnosis import diagnose, verdict
-from multicast_harness._internal.diagnostics.diagnosis.facts import Family, Filtered, HostFilter
-from multicast_harness._internal.diagnostics.diagnosis.formatting import describe_fact
+from multicast_harness._internal.diagnosis import diagnose, verdict
+from multicast_harness._internal.diagnosis.formatting import describe_fact
+from multicast_harness._internal.facts import Family, Filtered, HostFilter
 from multicast_harness._internal.ingest.outputs.read import read
 
 OMPING = """root@{host}:~# omping -c 600 -i 1 -q 10.4.0.1 10.4.0.2

@@ -2,17 +2,17 @@
 
 import pytest
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.diagnostics.diagnosis import diagnose
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.firewall import FirewallRules
-from multicast_harness._internal.diagnostics.diagnosis.facts import Filtered, HostFilter
+from multicast_harness._internal.changes.change_check.hosts.firewall_lines import firewall_findings
+from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss
+from multicast_harness._internal.diagnosis import diagnose
+from multicast_harness._internal.facts import Filtered, HostFilter
+from multicast_harness._internal.facts.firewall import FirewallRules
 from multicast_harness._internal.ingest.draft.firewall.node_rules import firewall_assumptions, with_firewalls
 from multicast_harness._internal.ingest.draft.firewall.rule_texts import listing_of
 from multicast_harness._internal.ingest.draft.model import DraftNode
 from multicast_harness._internal.ingest.draft.outputs import outputs
 from multicast_harness._internal.ingest.outputs.base.text import numbered_lines
 from multicast_harness._internal.ingest.outputs.read import read
-from multicast_harness._internal.workflows.change_check.hosts.firewall_lines import firewall_findings
-from multicast_harness._internal.workflows.change_check.losses import ConnectivityLoss
 
 IGMP = "host-firewall-igmp"
 NODE = DraftNode(name="n1", on="core", address="10.4.0.1")

@@ -6,10 +6,10 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.diagnostics.diagnosis.fact_types import hosts as h
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import NameAddress, VrrpInUse
-from multicast_harness._internal.diagnostics.diagnosis.facts import JoinRefused
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import GapKind
+from multicast_harness._internal.facts import JoinRefused
+from multicast_harness._internal.facts import hosts as h
+from multicast_harness._internal.facts.gaps import GapKind
+from multicast_harness._internal.facts.traffic import NameAddress, VrrpInUse
 from multicast_harness._internal.ingest.outputs.base.commands import normalise_command
 from multicast_harness._internal.ingest.outputs.read import read
 

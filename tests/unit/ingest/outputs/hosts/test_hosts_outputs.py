@@ -1,8 +1,8 @@
 """What hosts say of themselves beside a probe: captures, memberships, settings, corosync."""
 
 import pytest
-from multicast_harness._internal.diagnostics.diagnosis import diagnose, verdict
-from multicast_harness._internal.diagnostics.diagnosis.facts import (
+from multicast_harness._internal.diagnosis import diagnose, verdict
+from multicast_harness._internal.facts import (
     Family,
     GroupArrived,
     GroupJoined,

@@ -6,7 +6,7 @@ from ipaddress import ip_address
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.diagnostics.diagnosis.facts import (
+from multicast_harness._internal.facts import (
     Family,
     GroupArrived,
     GroupFlooded,
@@ -14,12 +14,12 @@ from multicast_harness._internal.diagnostics.diagnosis.facts import (
     NoQuerier,
     QuerierSeen,
 )
-from multicast_harness._internal.diagnostics.tools import listen
 from multicast_harness._internal.ingest.outputs.read import read
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.listening.listener import Listener
 from multicast_harness._internal.net.wire import ethernet, ipv4, pim
 from multicast_harness._internal.net.wire.membership import Query, Report
+from multicast_harness._internal.probes import listen
 
 GROUP, SILENT = ip_address("239.192.3.20"), ip_address("239.192.3.21")
 OF_0_1_0 = (Path(__file__).parents[1] / "samples" / "listened-of-0.1.0.txt").read_text(encoding="utf-8")

@@ -1,7 +1,7 @@
 """Which sizes pass, by what ``ping`` prints."""
 
 import pytest
-from multicast_harness._internal.diagnostics.diagnosis import diagnose
+from multicast_harness._internal.diagnosis import diagnose
 from multicast_harness._internal.ingest.outputs.read import read
 
 PING = """n1 $ ping -M do -s {data} -c 3 n2

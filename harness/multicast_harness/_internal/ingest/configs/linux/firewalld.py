@@ -30,8 +30,8 @@ from multicast_harness._internal.ingest.configs.linux.firewalld_files import (
     InvalidFileError,
     parse_file,
 )
-from multicast_harness._internal.ingest.configs.linux.proxmox_files import Problem, SourceLine
-from multicast_harness._internal.ingest.configs.linux.proxmox_names import PROTOCOL_NUMBERS, SERVICE_PORTS
+from multicast_harness._internal.ingest.configs.linux.proxmox.files import Problem, SourceLine
+from multicast_harness._internal.ingest.configs.linux.proxmox.names import PROTOCOL_NUMBERS, SERVICE_PORTS
 
 _ROOTS = {"zones": "zone", "services": "service", "ipsets": "ipset", "policies": "policy"}
 _TARGETS = {"": False, "default": False, "ACCEPT": True, "DROP": False, "REJECT": False, "%%REJECT%%": False}

@@ -13,15 +13,15 @@ from functools import partial
 from ipaddress import IPv4Network, IPv6Network, ip_interface, ip_network
 from itertools import groupby
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
+from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostState
+from multicast_harness._internal.facts import KernelSetting
+from multicast_harness._internal.facts.hosts import (
     BridgeVlans,
     Interface,
     Route,
     RouteTable,
     RoutingRule,
 )
-from multicast_harness._internal.diagnostics.diagnosis.facts import KernelSetting
-from multicast_harness._internal.diagnostics.diagnosis.topics.hosts.host_state import HostState
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage, LineStatus
 from multicast_harness._internal.ingest.configs.base.platform import Platform
 from multicast_harness._internal.ingest.configs.linux.bridge_settings import (

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, replace
 from itertools import pairwise
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.firewall import FRONT_ENDS
+from multicast_harness._internal.facts.firewall import FRONT_ENDS
 from multicast_harness._internal.ingest.draft.evidence import HostRules
 from multicast_harness._internal.ingest.draft.firewall.rule_texts import PROXMOX, listing_of
 from multicast_harness._internal.ingest.draft.model import DraftNode

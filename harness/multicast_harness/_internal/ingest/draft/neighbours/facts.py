@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import LldpNeighbour
-from multicast_harness._internal.diagnostics.diagnosis.facts import Place
+from multicast_harness._internal.facts import Place
+from multicast_harness._internal.facts.traffic import LldpNeighbour
 from multicast_harness._internal.ingest.draft.outputs import LEGEND, parse_outputs, stated_cabling
 from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput, Section
 from multicast_harness._internal.ingest.outputs.base.text import Line

@@ -8,8 +8,8 @@ from dataclasses import dataclass, field, replace
 from itertools import pairwise
 from typing import ParamSpec
 
-from multicast_harness._internal.diagnostics.diagnosis.facts import Fact, Place
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
+from multicast_harness._internal.facts import Fact, Place
+from multicast_harness._internal.facts.gaps import Gap, GapKind
 from multicast_harness._internal.ingest.outputs.base.text import Line
 
 _P = ParamSpec("_P")

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.log_context import LogContext
-from multicast_harness._internal.diagnostics.diagnosis.facts import (
+from multicast_harness._internal.facts import (
     Fact,
 )
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap
+from multicast_harness._internal.facts.gaps import Gap
+from multicast_harness._internal.facts.log_context import LogContext
 from multicast_harness._internal.ingest.outputs.base.text import (
     Line,
 )

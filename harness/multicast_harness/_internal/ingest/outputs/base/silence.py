@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
-from multicast_harness._internal.diagnostics.diagnosis.facts import Place
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
+from multicast_harness._internal.facts import Place
+from multicast_harness._internal.facts.gaps import Gap, GapKind
 from multicast_harness._internal.ingest.outputs.base.commands import normalise_command
 from multicast_harness._internal.ingest.outputs.base.text import Line, Prompt, parse_prompt
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Container, Iterator, Sequence
 
-from multicast_harness._internal.diagnostics.diagnosis.facts import Place
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
+from multicast_harness._internal.facts import Place
+from multicast_harness._internal.facts.gaps import Gap, GapKind
 from multicast_harness._internal.ingest.outputs.base.symptoms import is_prose
 from multicast_harness._internal.ingest.outputs.base.text import Line, parse_heading, parse_prompt
 

@@ -11,11 +11,11 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping, Sequence
 
-from multicast_harness._internal.diagnostics.diagnosis.corosync_settings import corosync_settings
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import QuorumDevice, ServiceState
-from multicast_harness._internal.diagnostics.diagnosis.facts import ClusterLink, ClusterSeen, TotemSettings
-from multicast_harness._internal.diagnostics.diagnosis.names import join_names
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import GapKind
+from multicast_harness._internal.diagnosis.corosync_settings import corosync_settings
+from multicast_harness._internal.facts import ClusterLink, ClusterSeen, TotemSettings
+from multicast_harness._internal.facts.gaps import GapKind
+from multicast_harness._internal.facts.hosts import QuorumDevice, ServiceState
+from multicast_harness._internal.facts.names import join_names
 from multicast_harness._internal.ingest.outputs.base.output_format import (
     ParseContext,
     define_format,

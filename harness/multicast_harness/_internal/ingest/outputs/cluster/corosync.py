@@ -9,10 +9,10 @@ import re
 from collections.abc import Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import VRRP_EVENTS
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.log_context import LogContext
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import NodeLog
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import GapKind
+from multicast_harness._internal.facts.event_kinds import VRRP_EVENTS
+from multicast_harness._internal.facts.gaps import GapKind
+from multicast_harness._internal.facts.log_context import LogContext
+from multicast_harness._internal.facts.logs import NodeLog
 from multicast_harness._internal.ingest.outputs.base.log_lines import MAX_WRAPS, is_log_line, is_wrapped
 from multicast_harness._internal.ingest.outputs.base.output_format import Block, ParseContext, define_format
 from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput

@@ -8,14 +8,14 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
+from multicast_harness._internal.facts import Place
+from multicast_harness._internal.facts.hosts import (
     CorosyncUnreachable,
     KnetLink,
     QuorumDevice,
     TotemCounters,
 )
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import CorosyncVersion
-from multicast_harness._internal.diagnostics.diagnosis.facts import Place
+from multicast_harness._internal.facts.traffic import CorosyncVersion
 from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness._internal.ingest.outputs.base.records import number_of
 

@@ -10,10 +10,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import pairwise
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import KnetLink
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import BY_POSITION, ReachablePeers
-from multicast_harness._internal.diagnostics.diagnosis.facts import ClusterLink, TotemSettings
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import GapKind
+from multicast_harness._internal.facts import ClusterLink, TotemSettings
+from multicast_harness._internal.facts.gaps import GapKind
+from multicast_harness._internal.facts.hosts import KnetLink
+from multicast_harness._internal.facts.traffic import BY_POSITION, ReachablePeers
 from multicast_harness._internal.ingest.outputs.base.output_format import (
     ParseContext,
     define_format,

@@ -12,13 +12,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import ServiceState
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.pacemaker import (
+from multicast_harness._internal.facts.gaps import GapKind
+from multicast_harness._internal.facts.hosts import ServiceState
+from multicast_harness._internal.facts.pacemaker import (
     PacemakerProblem,
     PacemakerState,
     PacemakerView,
 )
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import GapKind
 from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.outputs.cluster.node_attributes import is_normal_attribute

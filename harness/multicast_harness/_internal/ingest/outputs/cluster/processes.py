@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import SuspendedCorosync
+from multicast_harness._internal.facts.logs import SuspendedCorosync
 from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness._internal.ingest.outputs.base.text import Line
 

@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterator, Sequence
 from itertools import takewhile
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import ServiceState
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import GapKind
+from multicast_harness._internal.facts.gaps import GapKind
+from multicast_harness._internal.facts.hosts import ServiceState
 from multicast_harness._internal.ingest.outputs.base.commands import normalise_command
 from multicast_harness._internal.ingest.outputs.base.output_format import NEVER, ParseContext, define_format
 from multicast_harness._internal.ingest.outputs.base.text import Line

@@ -12,10 +12,10 @@ import re
 from dataclasses import dataclass, replace
 from ipaddress import ip_address
 
-from multicast_harness._internal.diagnostics.diagnosis.canonical import parse_ip_address
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.firewall import DropLogged
-from multicast_harness._internal.diagnostics.diagnosis.facts import Family, Filtered, HostFilter
-from multicast_harness._internal.diagnostics.diagnosis.flow_inference import is_group
+from multicast_harness._internal.diagnosis.flow_inference import is_group
+from multicast_harness._internal.facts import Family, Filtered, HostFilter
+from multicast_harness._internal.facts.canonical import parse_ip_address
+from multicast_harness._internal.facts.firewall import DropLogged
 from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness._internal.ingest.outputs.base.text import Line
 

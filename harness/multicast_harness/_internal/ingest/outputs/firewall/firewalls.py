@@ -12,12 +12,12 @@ from dataclasses import replace
 from ipaddress import ip_network
 from itertools import zip_longest
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.firewall import AddressSet, FirewallRules
-from multicast_harness._internal.diagnostics.diagnosis.facts import Family, Filtered, HostFilter, Origin
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import GapKind
-from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.firewalls import make_filter
-from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.flows import DEFAULT_FLOWS
-from multicast_harness._internal.diagnostics.diagnosis.topics.firewall.host_firewall import HostFirewalls
+from multicast_harness._internal.diagnosis.topics.firewall.firewalls import make_filter
+from multicast_harness._internal.diagnosis.topics.firewall.flows import DEFAULT_FLOWS
+from multicast_harness._internal.diagnosis.topics.firewall.host_firewall import HostFirewalls
+from multicast_harness._internal.facts import Family, Filtered, HostFilter, Origin
+from multicast_harness._internal.facts.firewall import AddressSet, FirewallRules
+from multicast_harness._internal.facts.gaps import GapKind
 from multicast_harness._internal.ingest.outputs.base.commands import normalise_command
 from multicast_harness._internal.ingest.outputs.base.output_format import Block, ParseContext, define_format
 from multicast_harness._internal.ingest.outputs.base.text import Line, parse_prompt

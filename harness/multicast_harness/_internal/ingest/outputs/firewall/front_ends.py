@@ -10,9 +10,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.firewall import FirewallRules, FirewallZone
-from multicast_harness._internal.diagnostics.diagnosis.facts import Family, Filtered
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import GapKind
+from multicast_harness._internal.facts import Family, Filtered
+from multicast_harness._internal.facts.firewall import FirewallRules, FirewallZone
+from multicast_harness._internal.facts.gaps import GapKind
 from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.outputs.firewall.firewalls import default_filters

@@ -9,15 +9,15 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
+from multicast_harness._internal.facts import Place
+from multicast_harness._internal.facts.gaps import GapKind
+from multicast_harness._internal.facts.hosts import (
     Bond,
     BondMember,
     InterfaceCounters,
     LinkMode,
     Queue,
 )
-from multicast_harness._internal.diagnostics.diagnosis.facts import Place
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import GapKind
 from multicast_harness._internal.ingest.outputs.base.output_format import (
     ParseContext,
     define_format,

@@ -10,8 +10,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import Interface, LinkMode
-from multicast_harness._internal.diagnostics.diagnosis.facts import HostAddress
+from multicast_harness._internal.facts import HostAddress
+from multicast_harness._internal.facts.hosts import Interface, LinkMode
 from multicast_harness._internal.ingest.outputs.base.output_format import (
     OutputFormat,
     ParseContext,

@@ -10,8 +10,8 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import GroupUnroutable
-from multicast_harness._internal.diagnostics.diagnosis.facts import JoinRefused
+from multicast_harness._internal.facts import JoinRefused
+from multicast_harness._internal.facts.hosts import GroupUnroutable
 from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness._internal.ingest.outputs.base.text import Line
 

@@ -8,9 +8,9 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.diagnostics.diagnosis.canonical import parse_ip_address
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import VrrpInUse, VrrpNoAccept
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import GapKind
+from multicast_harness._internal.facts.canonical import parse_ip_address
+from multicast_harness._internal.facts.gaps import GapKind
+from multicast_harness._internal.facts.traffic import VrrpInUse, VrrpNoAccept
 from multicast_harness._internal.ingest.outputs.base.output_format import (
     ParseContext,
     define_format,

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import CAPACITY_SETTINGS
-from multicast_harness._internal.diagnostics.diagnosis.facts import Family, KernelSetting, Snooping
+from multicast_harness._internal.facts import Family, KernelSetting, Snooping
+from multicast_harness._internal.facts.hosts import CAPACITY_SETTINGS
 from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness._internal.ingest.outputs.base.text import Line
 

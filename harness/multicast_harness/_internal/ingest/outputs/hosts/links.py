@@ -9,21 +9,21 @@ import re
 from collections.abc import Iterable, Sequence
 from ipaddress import ip_interface
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
-    Bond,
-    BondMember,
-    BridgePort,
-    BridgeVlans,
-    Interface,
-    InterfaceCounters,
-)
-from multicast_harness._internal.diagnostics.diagnosis.facts import (
+from multicast_harness._internal.facts import (
     Family,
     HostAddress,
     InterfaceMtu,
     Place,
     Snooping,
     TunnelGroup,
+)
+from multicast_harness._internal.facts.hosts import (
+    Bond,
+    BondMember,
+    BridgePort,
+    BridgeVlans,
+    Interface,
+    InterfaceCounters,
 )
 from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness._internal.ingest.outputs.base.records import (

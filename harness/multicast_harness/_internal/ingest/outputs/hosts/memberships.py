@@ -11,10 +11,10 @@ from collections.abc import Callable, Iterator
 from functools import partial
 from ipaddress import IPv4Address, IPv6Address
 
-from multicast_harness._internal.diagnostics.diagnosis.canonical import parse_ip_address
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.flows import MembershipList
-from multicast_harness._internal.diagnostics.diagnosis.facts import GroupJoined
-from multicast_harness._internal.diagnostics.diagnosis.flow_inference import LINK_LOCAL
+from multicast_harness._internal.diagnosis.flow_inference import LINK_LOCAL
+from multicast_harness._internal.facts import GroupJoined
+from multicast_harness._internal.facts.canonical import parse_ip_address
+from multicast_harness._internal.facts.flows import MembershipList
 from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness._internal.ingest.outputs.base.text import Line
 

@@ -8,9 +8,10 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 
-from multicast_harness._internal.diagnostics.diagnosis.canonical import parse_ip_address
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.flows import MulticastRoute
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
+from multicast_harness._internal.facts import Place
+from multicast_harness._internal.facts.canonical import parse_ip_address
+from multicast_harness._internal.facts.flows import MulticastRoute
+from multicast_harness._internal.facts.hosts import (
     LinkMode,
     Neighbour,
     Route,
@@ -18,8 +19,7 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
     RouteTable,
     RoutingRule,
 )
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import NameAddress
-from multicast_harness._internal.diagnostics.diagnosis.facts import Place
+from multicast_harness._internal.facts.traffic import NameAddress
 from multicast_harness._internal.ingest.outputs.base.networks import canonical_network
 from multicast_harness._internal.ingest.outputs.base.output_format import (
     ParseContext,

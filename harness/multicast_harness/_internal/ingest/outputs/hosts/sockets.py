@@ -10,13 +10,13 @@ import re
 from dataclasses import replace
 from ipaddress import ip_address
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
+from multicast_harness._internal.facts import Place, ReversePathDrops
+from multicast_harness._internal.facts.gaps import Gap, GapKind
+from multicast_harness._internal.facts.hosts import (
     BacklogCounters,
     UdpCounters,
     UdpSocket,
 )
-from multicast_harness._internal.diagnostics.diagnosis.facts import Place, ReversePathDrops
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
 from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness._internal.ingest.outputs.base.text import Line
 

@@ -7,16 +7,16 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.diagnostics.collect.commands import LISTINGS
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import (
+from multicast_harness._internal.collect.commands import LISTINGS
+from multicast_harness._internal.facts.gaps import Gap, GapKind
+from multicast_harness._internal.facts.hosts import (
     CorosyncUnreachable,
     KeyFingerprint,
 )
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import (
+from multicast_harness._internal.facts.traffic import (
     CorosyncVersion,
     RunningDaemons,
 )
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
 from multicast_harness._internal.ingest.outputs.base.commands import ignored_commands
 from multicast_harness._internal.ingest.outputs.base.output_format import NEVER, ParseContext, define_format
 from multicast_harness._internal.ingest.outputs.base.records import Record, accept_all, text_of, words_of

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.hosts import LearnedAddress
-from multicast_harness._internal.diagnostics.diagnosis.facts import TunnelGroup
+from multicast_harness._internal.facts import TunnelGroup
+from multicast_harness._internal.facts.hosts import LearnedAddress
 from multicast_harness._internal.ingest.outputs.base.networks import is_group
 from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness._internal.ingest.outputs.hosts.iproute2.bridges import FORWARDING

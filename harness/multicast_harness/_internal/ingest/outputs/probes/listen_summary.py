@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
-from multicast_harness._internal.diagnostics.diagnosis.facts import (
+from multicast_harness._internal.facts import (
     Family,
     GroupArrived,
     GroupFlooded,

@@ -13,14 +13,14 @@ from bisect import bisect_left
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.diagnostics.diagnosis.facts import (
+from multicast_harness._internal.diagnosis.tally import SequenceTracker
+from multicast_harness._internal.facts import (
     HostAddress,
     NothingHeard,
     PeerSilent,
     Place,
     ProbeFigures,
 )
-from multicast_harness._internal.diagnostics.diagnosis.tally import SequenceTracker
 from multicast_harness._internal.ingest.outputs.base.output_format import (
     Block,
     OutputFormat,

@@ -13,18 +13,18 @@ from bisect import bisect_left
 from dataclasses import dataclass, field
 from ipaddress import ip_address
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.flows import EmptyCapture
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.host_multicast import GroupCaptured
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import VrrpMasters
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import QueriesUnanswered, VrrpInUse
-from multicast_harness._internal.diagnostics.diagnosis.facts import (
+from multicast_harness._internal.facts import (
     Family,
     GroupArrived,
     GroupReported,
     NoQuerier,
     QuerierSeen,
 )
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import GapKind
+from multicast_harness._internal.facts.flows import EmptyCapture
+from multicast_harness._internal.facts.gaps import GapKind
+from multicast_harness._internal.facts.host_multicast import GroupCaptured
+from multicast_harness._internal.facts.logs import VrrpMasters
+from multicast_harness._internal.facts.traffic import QueriesUnanswered, VrrpInUse
 from multicast_harness._internal.ingest.outputs.base.networks import is_group
 from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness._internal.ingest.outputs.base.text import Line

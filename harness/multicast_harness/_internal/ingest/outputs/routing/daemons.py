@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import TypeGuard
 
-from multicast_harness._internal.diagnostics.diagnosis.facts import Family, Members, QuerierSeen
+from multicast_harness._internal.facts import Family, Members, QuerierSeen
 from multicast_harness._internal.ingest.outputs.base.output_format import (
     ADDRESS,
     ParseContext,

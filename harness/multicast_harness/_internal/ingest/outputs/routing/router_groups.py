@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.diagnostics.diagnosis.facts import GroupJoined, GroupReported, Members
+from multicast_harness._internal.facts import GroupJoined, GroupReported, Members
 from multicast_harness._internal.ingest.outputs.base.output_format import (
     ADDRESS,
     IGMP_COMMAND,

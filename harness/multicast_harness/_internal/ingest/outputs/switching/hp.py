@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.diagnostics.diagnosis.facts import (
+from multicast_harness._internal.facts import (
     Family,
     Members,
     NoQuerier,

@@ -11,9 +11,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import partial
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.ports import ActiveLag
-from multicast_harness._internal.diagnostics.diagnosis.facts import PortProblem, PortRestriction
-from multicast_harness._internal.diagnostics.diagnosis.names import join_names
+from multicast_harness._internal.facts import PortProblem, PortRestriction
+from multicast_harness._internal.facts.names import join_names
+from multicast_harness._internal.facts.ports import ActiveLag
 from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness._internal.ingest.outputs.base.text import Line
 

@@ -8,12 +8,12 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.switch_state import (
+from multicast_harness._internal.facts.gaps import Gap, GapKind
+from multicast_harness._internal.facts.switch_state import (
     PortCounters,
     PortState,
     PortStatus,
 )
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
 from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.outputs.switching.port_status import PORT, parse_disable_reason

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.disable_reasons import DISABLE_REASONS
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.switch_state import (
+from multicast_harness._internal.facts.disable_reasons import DISABLE_REASONS
+from multicast_harness._internal.facts.switch_state import (
     PortCounters,
     PortState,
     PortStatus,

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.diagnostics.diagnosis.facts import Family, NoQuerier, QuerierSeen, Snooping
+from multicast_harness._internal.facts import Family, NoQuerier, QuerierSeen, Snooping
 from multicast_harness._internal.ingest.outputs.base.output_format import (
     ADDRESS,
     IGMP_COMMAND,

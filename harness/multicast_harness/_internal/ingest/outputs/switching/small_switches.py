@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.diagnostics.diagnosis.facts import (
+from multicast_harness._internal.facts import (
     Family,
     GroupReported,
     Members,

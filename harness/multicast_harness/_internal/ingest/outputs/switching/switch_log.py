@@ -11,15 +11,15 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 from itertools import pairwise
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.switch_state import (
+from multicast_harness._internal.facts.gaps import Gap, GapKind
+from multicast_harness._internal.facts.observation import Place
+from multicast_harness._internal.facts.switch_state import (
     PortState,
     SwitchEvent,
     SwitchEventKind,
     SwitchLog,
     SwitchTime,
 )
-from multicast_harness._internal.diagnostics.diagnosis.observation import Place
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
 from multicast_harness._internal.ingest.outputs.base.log_lines import MAX_WRAPS, is_log_line, is_wrapped
 from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
 from multicast_harness._internal.ingest.outputs.base.symptoms import is_alarming, is_prose

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.switch_state import (
+from multicast_harness._internal.facts.switch_state import (
     SwitchClock,
     SwitchTime,
     SwitchUptime,

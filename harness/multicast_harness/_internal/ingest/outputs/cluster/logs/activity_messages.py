@@ -6,12 +6,12 @@ of systemd and systemd-networkd, NetworkManager, dhclient, dhcpcd, Avahi, ntpd a
 
 from __future__ import annotations
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import (
+from multicast_harness._internal.facts.event_kinds import (
     DHCP_FAILED,
     LEASE_LOST,
     NETWORKING_OFF,
 )
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import EventKind as K
+from multicast_harness._internal.facts.logs import EventKind as K
 from multicast_harness._internal.ingest.outputs.cluster.logs.rules import MessageRule, rule
 
 _INTERFACE = r"(?P<interface>[\w.-]{1,15})"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import EventKind
+from multicast_harness._internal.facts.logs import EventKind
 from multicast_harness._internal.ingest.outputs.cluster.logs import corosync_messages, kernel_messages
 from multicast_harness._internal.ingest.outputs.cluster.logs.activity_messages import ACTIVITY_RULES
 from multicast_harness._internal.ingest.outputs.cluster.logs.headers import split_subsystem

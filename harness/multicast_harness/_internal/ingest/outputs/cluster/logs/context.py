@@ -12,15 +12,15 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import EventKind
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.log_context import (
+from multicast_harness._internal.facts.event_kinds import EventKind
+from multicast_harness._internal.facts.log_context import (
     LogContext,
     MessageTemplate,
     Occurrence,
     Severity,
 )
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import LogEvent
-from multicast_harness._internal.diagnostics.diagnosis.observation import Place
+from multicast_harness._internal.facts.logs import LogEvent
+from multicast_harness._internal.facts.observation import Place
 from multicast_harness._internal.ingest.outputs.cluster.logs.activity_messages import ACTIVITY_RULES
 from multicast_harness._internal.ingest.outputs.cluster.logs.classifier import (
     COROSYNC,

@@ -7,7 +7,7 @@ That is deliberate for internal errors, such as failed allocations, locks and sy
 
 from __future__ import annotations
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import (
+from multicast_harness._internal.facts.event_kinds import (
     NEEDS_RESTART,
     NO_OWN_NODE,
     NO_USABLE_NODE,
@@ -15,7 +15,7 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds im
     UNLOADING,
     UNRESOLVED_ADDRESS,
 )
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import EventKind as K
+from multicast_harness._internal.facts.logs import EventKind as K
 from multicast_harness._internal.ingest.outputs.cluster.logs.rules import (
     BANNER,
     Handling,

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from functools import cache
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import (
+from multicast_harness._internal.facts.logs import (
     EventKind,
     LogEvent,
     classify_event,

@@ -7,7 +7,7 @@ remaining warnings and errors. If a program logs no severity, that rule matches 
 
 from __future__ import annotations
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import (
+from multicast_harness._internal.facts.event_kinds import (
     CPG_BLOCKED,
     FENCED_FOR_RESOURCE,
     FENCED_ON_REQUEST,
@@ -18,9 +18,9 @@ from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds im
     SURVIVED_FENCING,
     UNIT_FAILED,
 )
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import VrrpError as E
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import EventKind as K
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.pacemaker import (
+from multicast_harness._internal.facts.event_kinds import VrrpError as E
+from multicast_harness._internal.facts.logs import EventKind as K
+from multicast_harness._internal.facts.pacemaker import (
     PACEMAKER_DAEMONS,
     PACEMAKER_HELPERS,
     PACEMAKER_PROGRAMS,

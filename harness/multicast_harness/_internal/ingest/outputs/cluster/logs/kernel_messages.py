@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import NO_ACTIVE_MEMBER
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import EventKind as K
+from multicast_harness._internal.facts.event_kinds import NO_ACTIVE_MEMBER
+from multicast_harness._internal.facts.logs import EventKind as K
 from multicast_harness._internal.ingest.outputs.cluster.logs.rules import (
     ALARM,
     ALARM_WORDS,

@@ -9,7 +9,7 @@ import re
 from collections.abc import Sequence
 from itertools import pairwise
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import EventKind, LineOrder
+from multicast_harness._internal.facts.event_kinds import EventKind, LineOrder
 from multicast_harness._internal.ingest.outputs.cluster.logs.rules import Entry, Handling
 
 _JITTER_S = 60.0

@@ -9,8 +9,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.pacemaker import PACEMAKER_DAEMONS
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.procedures import COROSYNC_GROUP, Procedure
+from multicast_harness._internal.facts.pacemaker import PACEMAKER_DAEMONS
+from multicast_harness._internal.facts.procedures import COROSYNC_GROUP, Procedure
 from multicast_harness._internal.ingest.outputs.cluster.logs.rules import Step
 from multicast_harness._internal.ingest.outputs.cluster.node_attributes import is_normal_attribute
 from multicast_harness._internal.site import corosync_messages as shared

@@ -7,10 +7,10 @@ from collections import defaultdict, deque
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import LineOrder
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import EventKind, LogEvent
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.procedures import Procedure, ProcedureStep
-from multicast_harness._internal.diagnostics.diagnosis.observation import Place
+from multicast_harness._internal.facts.event_kinds import LineOrder
+from multicast_harness._internal.facts.logs import EventKind, LogEvent
+from multicast_harness._internal.facts.observation import Place
+from multicast_harness._internal.facts.procedures import Procedure, ProcedureStep
 from multicast_harness._internal.ingest.outputs.cluster.logs.ordering import sort_entries
 from multicast_harness._internal.ingest.outputs.cluster.logs.rules import (
     BANNER,

@@ -8,18 +8,18 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from datetime import datetime
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import (
+from multicast_harness._internal.facts import Fact, Place, TotemSettings
+from multicast_harness._internal.facts.event_kinds import (
     NOISY_BOOT_S,
     is_transitional,
 )
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.logs import (
+from multicast_harness._internal.facts.gaps import Gap, GapKind
+from multicast_harness._internal.facts.logs import (
     EventKind,
     NodeLog,
     summarise_totem,
 )
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.traffic import CorosyncVersion, VrrpInUse
-from multicast_harness._internal.diagnostics.diagnosis.facts import Fact, Place, TotemSettings
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap, GapKind
+from multicast_harness._internal.facts.traffic import CorosyncVersion, VrrpInUse
 from multicast_harness._internal.ingest.outputs.base.symptoms import UNKNOWN_MESSAGE
 from multicast_harness._internal.ingest.outputs.cluster.logs import classifier
 from multicast_harness._internal.ingest.outputs.cluster.logs.classifier import COROSYNC, Classifier

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import EventKind as K
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.log_context import Severity
+from multicast_harness._internal.facts.event_kinds import EventKind as K
+from multicast_harness._internal.facts.log_context import Severity
 from multicast_harness._internal.ingest.outputs.base.log_lines import is_routine
 from multicast_harness._internal.ingest.outputs.cluster.logs.rules import ALARM, Handling
 

@@ -9,9 +9,9 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.event_kinds import EventKind
-from multicast_harness._internal.diagnostics.diagnosis.fact_types.log_context import Severity
-from multicast_harness._internal.diagnostics.diagnosis.review.gaps import Gap
+from multicast_harness._internal.facts.event_kinds import EventKind
+from multicast_harness._internal.facts.gaps import Gap
+from multicast_harness._internal.facts.log_context import Severity
 from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput
 from multicast_harness._internal.ingest.outputs.base.symptoms import (
     UNKNOWN_MESSAGE,

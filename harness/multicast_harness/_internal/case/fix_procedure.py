@@ -1,0 +1,131 @@
+"""Take the commands of a fix from the code that writes runbooks."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from itertools import groupby
+
+from multicast_harness._internal.case.presentation.content import (
+    CaseFix,
+    FixAction,
+    FixLine,
+    FixStep,
+    LineKind,
+)
+from multicast_harness._internal.changes.planned.folder import planned_site
+from multicast_harness._internal.errors import HarnessError
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.rollouts.procedures.instructions.model import (
+    ONLY_WAITS,
+    CommandBlock,
+    CommandKind,
+    Instructions,
+)
+from multicast_harness._internal.rollouts.procedures.prediction import predict_instructions
+from multicast_harness._internal.testing.trial import OnProgress
+
+_WAIT = FixLine(LineKind.WAIT, "until the nodes have settled")
+
+
+def with_procedure(fix: CaseFix, site: Site, on_progress: OnProgress) -> CaseFix:
+    """Give a writable fix the steps and the outline of its runbook.
+
+    The fix is unchanged if the runbook would lack some of the commands.
+    """
+    on_progress("ordering the steps of the fix")
+    try:
+        procedure = predict_instructions(site, planned_site(fix.change, site), on_progress)
+    except HarnessError:  # For example, the input describes no cluster.
+        return fix
+    blocks = [block for step in procedure.steps for block in step.commands]
+    is_manual = any(block.kind is CommandKind.MANUAL for block in blocks)
+    if not blocks or is_manual or any(step.obstacles for step in procedure.steps):
+        return fix
+    steps: list[FixStep] = []
+    for instructions in procedure.steps:
+        steps += _steps(instructions, fix.text)
+    outline = list(_outline(blocks))
+    if any(block.notes for block in procedure.save):  # The note of a confirmation refers to the checks.
+        outline += _check_actions(procedure.steps[-1].checks)
+    for block in procedure.save:
+        _add_save(block, steps, outline)
+    return replace(fix, steps=tuple(steps), outline=tuple(outline))
+
+
+def _check_actions(checks: Sequence[CommandBlock]) -> Iterator[FixAction]:
+    for block in checks:
+        if block.requirements:
+            lines = (FixLine(LineKind.CHECK, requirement.summary) for requirement in block.requirements)
+            yield FixAction(devices=block.devices, lines=tuple(lines))
+
+
+def _add_save(block: CommandBlock, steps: list[FixStep], outline: list[FixAction]) -> None:
+    """Add the commands that save a switch's configuration to its last step, and to the end of the outline."""
+    position = max(index for index, step in enumerate(steps) if step.device in block.devices)
+    steps[position] = replace(steps[position], persist=block.lines)
+    lines = tuple(FixLine(LineKind.NOTE, note) for note in block.notes)
+    lines += tuple(FixLine(LineKind.SAVE, line) for line in block.lines)
+    last = outline[-1]
+    if last.devices == block.devices:
+        outline[-1] = replace(last, lines=(*last.lines, *lines))
+    elif last.lines == lines:
+        outline[-1] = replace(last, devices=(*last.devices, *block.devices))
+    else:
+        outline.append(FixAction(devices=block.devices, lines=lines))
+
+
+def _steps(instructions: Instructions, text: str) -> list[FixStep]:
+    """Return each block once for each of its devices. The last block of a device has its undo and checks."""
+    steps = []
+    for block in instructions.commands:
+        changed = [line.text for line in _lines(block) if line.kind is LineKind.CHANGE]
+        for device in block.devices:
+            step = FixStep(device=device, text=text, commands=block.lines, notes=block.notes)
+            steps.append(replace(step, persist=tuple(changed)))
+    last_positions = {step.device: position for position, step in enumerate(steps)}
+    for device, position in last_positions.items():
+        undo, checks = _commands_for(device, instructions.undo), _commands_for(device, instructions.checks)
+        steps[position] = replace(steps[position], undo=undo, verify="\n".join(checks))
+    return steps
+
+
+def _commands_for(device: str, blocks: Sequence[CommandBlock]) -> tuple[str, ...]:
+    lines: list[str] = []
+    for block in blocks:
+        if device in block.devices and block.kind is not CommandKind.MANUAL:
+            lines += block.lines
+    return tuple(lines)
+
+
+def _outline(blocks: Sequence[CommandBlock]) -> Iterator[FixAction]:
+    """Join consecutive blocks for the same devices, and then equal actions on different devices."""
+    actions: list[FixAction] = []
+    for block in blocks:
+        lines = tuple(_lines(block))
+        if actions and (block.outline == ONLY_WAITS or block.devices == actions[-1].devices):
+            if lines != actions[-1].lines[-1:]:
+                actions[-1] = replace(actions[-1], lines=(*actions[-1].lines, *lines))
+        elif block.outline != ONLY_WAITS:
+            actions.append(FixAction(devices=block.devices, lines=lines))
+    for lines, group in groupby(actions, key=lambda action: action.lines):
+        equal_actions = list(group)
+        devices = [device for action in equal_actions for device in action.devices]
+        yield FixAction(devices=tuple(dict.fromkeys(devices)), lines=lines, is_in_turn=len(equal_actions) > 1)
+
+
+def _lines(block: CommandBlock) -> Iterator[FixLine]:
+    outline = block.outline
+    if outline == ONLY_WAITS:
+        yield _WAIT
+        return
+    if outline is None or not outline.edits:  # The notes of an edit repeat its lines.
+        yield from (FixLine(LineKind.NOTE, note) for note in block.notes)
+    if outline is None:
+        yield from (FixLine(LineKind.RUN, line) for line in block.lines)
+        return
+    yield from (FixLine(LineKind.RUN, line) for line in outline.before)
+    for edit in outline.edits:
+        yield FixLine(LineKind.EDIT, edit.path)
+        yield from (FixLine(LineKind.CHANGE, line) for line in edit.lines)
+    yield from (FixLine(LineKind.RUN, line) for line in outline.after)

@@ -1,0 +1,82 @@
+"""Derive the network of a scenario's variant ``fix`` from the chosen fix.
+
+The patched files are imported again, so the variant contains the change that ``--write-fix`` writes. The
+model's own changes are used only where no import can show the fix.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from multicast_harness._internal.case.forecast import (
+    import_site,
+    load_draft,
+    without_guessed_snooping,
+)
+from multicast_harness._internal.case.proposals import ChosenFix
+from multicast_harness._internal.changes.planned.folder import planned_site, with_loaded_edits
+from multicast_harness._internal.ingest.edited_archives import has_edited_front_end
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.scenario.source import Data, parse, to_data
+from multicast_harness._internal.search.fix.model import CandidateChange
+from multicast_harness._internal.search.fix.search import apply_changes
+from multicast_harness._internal.testing.scenario_data import scenario_sections, variant_changes
+from multicast_harness._internal.testing.trial import GENERATED, Edit, edited
+
+_SOURCE_KEYS = frozenset({"line", "lines"})
+"""The keys that cite the input. They differ in every patched file, and have no effect."""
+
+
+def fixed_variant(
+    failing: LoadedVariant, fix: ChosenFix, site: Site, *, replays: bool = False
+) -> LoadedVariant | None:
+    """Apply a fix to a variant that was imported from a site. Raises HarnessError.
+
+    With ``replays``, the variant has the interfaces that were observed to be down. Return None if a part of
+    the fix is neither an edit of the files nor a change in the model.
+    """
+    if not fix.change.obstacles:
+        return edited(failing, file_edits(fix, site, replays=replays))
+    moves: list[CandidateChange] = []
+    for part in fix.parts:
+        moves += part.moves
+    return apply_changes(failing, moves) if all(part.moves for part in fix.parts) else None
+
+
+def file_edits(fix: ChosenFix, site: Site, *, replays: bool = False) -> list[Edit]:
+    """Return the edits of an imported scenario that result from writing a fix. Raises HarnessError."""
+    planned = planned_site(fix.change, site)
+    new = with_loaded_edits(site, planned)
+    edits = list(_differences(_imported(site, replays=replays), _imported(new, replays=replays)))
+    if has_edited_front_end(site, planned):
+        # The import uses the listed rules, which the front end has not generated again.
+        for part in fix.parts:
+            for move in part.moves:
+                rules = (change for change in move.changes if "firewall" in change[0])
+                edits += ((place, to_data(parse(text, GENERATED))) for place, text in rules)
+    return edits
+
+
+def _imported(site: Site, *, replays: bool) -> dict[str, Data]:
+    """Return the network and the traffic of a site, without references to its files."""
+    sections = scenario_sections(load_draft(without_guessed_snooping(import_site(site)), replays=replays))
+    return {key: _without_sources(sections[key]) for key in ("network", "traffic") if key in sections}
+
+
+def _without_sources(data: Data) -> Data:
+    if isinstance(data, dict):
+        return {key: _without_sources(value) for key, value in data.items() if key not in _SOURCE_KEYS}
+    if isinstance(data, list):
+        return [_without_sources(item) for item in data]
+    return data
+
+
+def _differences(old: dict[str, Data], new: dict[str, Data], place: tuple[str, ...] = ()) -> Iterator[Edit]:
+    """Yield an edit for each differing value, so that a variant keeps the settings that no file specifies."""
+    for key in variant_changes(old, new):
+        before, after = old.get(key), new.get(key)
+        if isinstance(before, dict) and isinstance(after, dict):
+            yield from _differences(before, after, (*place, key))
+        else:
+            yield (*place, key), after

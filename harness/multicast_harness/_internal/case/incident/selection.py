@@ -1,0 +1,37 @@
+"""Select the incident to replay. Every diagnosis imports this module, so it must not load the lab code."""
+
+from __future__ import annotations
+
+from multicast_harness._internal.case.reading import Reading
+from multicast_harness._internal.diagnosis.cause_types import Level
+from multicast_harness._internal.diagnosis.incidents.types import Incident, Timeline
+from multicast_harness._internal.facts.event_kinds import EventKind
+from multicast_harness._internal.health.symptom import Symptom
+
+FENCING_EVENTS = frozenset({EventKind.WATCHDOG_EXPIRED, EventKind.FENCING})
+
+
+def past_incident(timeline: Timeline, observed: Symptom) -> Incident | None:
+    """Return the latest of the most harmful incidents that are diagnosed.
+
+    Return None if no incident has cost a link or a member, or if the cluster has not recovered.
+    """
+    is_ongoing = any(incident.ongoing for incident in timeline.current) and not observed.healthy_now
+    is_degraded = observed.has_cluster_fault and not observed.is_past
+    if is_ongoing or is_degraded or observed.stopped or observed.lacks_device:
+        return None
+    dated = [incident for incident in reversed(timeline.current) if incident.start_s is not None]
+    worst = max(dated, key=_harm, default=None)
+    return worst if worst is not None and any(_harm(worst)) else None
+
+
+def _harm(incident: Incident) -> tuple[bool, bool, bool]:
+    """Return whether a node was fenced, a member was lost, and a link was lost."""
+    is_fenced = any(event.kind in FENCING_EVENTS for event in incident.events)
+    has_left = any(event.left and not event.planned for event in incident.events)
+    return is_fenced, has_left, bool(incident.outages)
+
+
+def has_probable_cause(reading: Reading) -> bool:
+    """Return whether the diagnosis names a probable cause, rather than only an effect."""
+    return any(cause.kind.level is Level.CAUSE for cause in reading.assessment.faults)

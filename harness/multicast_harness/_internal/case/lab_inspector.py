@@ -1,0 +1,61 @@
+"""Apply the collection and the diagnosis of support cases to the hosts of a lab."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from multicast_harness._internal.analysis.observations.model import HostChecked
+from multicast_harness._internal.collect.namespace import list_namespace_state
+from multicast_harness._internal.site.flows import Flow
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.analysis.explanation.lab_hosts.passages import Passage
+
+
+class LabInspector:
+    """The ``HostInspector`` of the front ends."""
+
+    def list_state(self, host: str) -> str:
+        """Return the state of the current network namespace as a terminal session without secrets."""
+        return list_namespace_state(host)
+
+    def diagnose(self, file: Path, passages: Sequence[Passage], at_s: float) -> Iterator[HostChecked]:
+        """Evaluate a recorded state for each passage. A passage through unknown interfaces is omitted."""
+        from multicast_harness._internal.diagnosis.passage import check_passage  # noqa: PLC0415  slow to import
+        from multicast_harness._internal.ingest.load import load_site  # noqa: PLC0415
+
+        facts = load_site([file]).outputs().facts
+        for passage in passages:
+            stream = passage.stream
+            flow = Flow(
+                group=str(stream.group),
+                port=stream.port if stream.is_udp else None,
+                protocol="udp" if stream.is_udp else str(stream.protocol),
+                ttl=stream.ttl,
+                source=str(passage.sender.address_for(stream.group)),
+            )
+            # The host's commands may have moved an address to another interface, such as a bridge.
+            incoming, outgoing = (
+                str(host.address) if host else "" for host in (passage.incoming, passage.outgoing)
+            )
+            result = check_passage(facts, passage.host, flow, (incoming, outgoing), size=passage.size)
+            if result is None:
+                continue
+            number, sender, came_in, goes_out = passage.key
+            yield HostChecked(
+                at_s=at_s,
+                host=passage.host,
+                stream=number,
+                sender=sender,
+                incoming=came_in,
+                outgoing=goes_out,
+                checked=result.checked,
+                fault=result.fault.kind,
+                finding=result.fault.text,
+                remedy=result.fault.remedy,
+                is_certain=result.fault.is_certain,
+                is_routed=result.is_routed,
+                changes_ttl=result.changes_ttl,
+            )

@@ -1,0 +1,162 @@
+"""Find the paths on which a modelled network loses the packets of a cluster.
+
+A ring that loses multicast breaks up differently in every run. The paths that lose probes do not change, so
+they are compared with the evidence instead.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING
+
+from multicast_harness._internal.case.forecast import (
+    LONG_S,
+    SETTLED_S,
+    Forecast,
+    cluster_of,
+    load_draft,
+    node_names,
+)
+from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery
+from multicast_harness._internal.diagnosis.traffic import Traffic
+from multicast_harness._internal.engine.runner.sensitivity import Unknown, unknown_of, vendor_defaults
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.health.comparison import HealthPattern
+from multicast_harness._internal.health.losses import Losses
+from multicast_harness._internal.health.measurement import run_differences
+from multicast_harness._internal.health.symptom import Symptom
+from multicast_harness._internal.ingest.draft.measured_profiles import (
+    SelectedDefault,
+    list_alternatives,
+    with_selected_default,
+)
+from multicast_harness._internal.ingest.valid_draft import ValidDraft
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.scenario.source import Data
+from multicast_harness._internal.testing.trial import Edit, TimedBatch, duration, edited
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.changes.needs.delivery_check import DeliveryLoss, DeliveryResult, Pair
+
+_TRACE = "loss-trace"
+_MIN_LOSS_S = 5.0
+"""The shortest loss that breaks a ring."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class LossTrace:
+    """The losses between some ``nodes``, and the unverified vendor defaults on which they depend."""
+
+    nodes: tuple[str, ...]
+    losses: Losses
+    unknowns: tuple[Unknown, ...]
+
+    def explains(self, observed: Symptom) -> bool:
+        """Return whether only multicast is lost, on the paths and at the time that the evidence allows."""
+        losses, nodes = self.losses, self.nodes
+        holds = losses.path_properties(nodes) | losses.reception_properties(nodes)
+        shown = HealthPattern(holds=holds | losses.peer_properties(nodes), onset_s=losses.onset_s)
+        differences = run_differences(observed, shown, nodes, (), uses_multicast=True)
+        return bool(losses.only_multicast) and not differences
+
+
+def trace_losses(variant: LoadedVariant, plan: Plan, batch: TimedBatch, traffic: Traffic) -> LossTrace | None:
+    """Predict the delivery of a cluster's multicast and of its token.
+
+    Return None unless the plan has a cluster that uses multicast. Raises TimeLimitError.
+    """
+    cluster = cluster_of(plan)
+    if cluster is None or not cluster.transport.needs_multicast or cluster.broadcast:
+        return None
+    result, names = _probe(variant, cluster, batch), _endpoint_names(plan, cluster, traffic)
+    multicast = _lasting_losses(result.losses, names)
+    losses = Losses(
+        multicast=frozenset(multicast),
+        unicast=frozenset(_lasting_losses(result.unicast_losses, names)),
+        onset_s=min(multicast.values(), default=None),
+        delayed=frozenset(pair for pair, at_s in multicast.items() if at_s > SETTLED_S),
+    )
+    unknowns = tuple(map(unknown_of, vendor_defaults(result.defaults)))
+    return LossTrace(nodes=tuple(names.values()), losses=losses, unknowns=unknowns)
+
+
+def with_directions(predicted: Forecast, observed: Symptom, batch: TimedBatch, traffic: Traffic) -> Forecast:
+    """Add the direction of the predicted unicast losses, if the evidence shows a loss in only one direction.
+
+    Only a cluster with a single link is traced. Raises TimeLimitError.
+    """
+    cluster = cluster_of(predicted.plan)
+    one_way = []
+    for direction, delivery in observed.directions.items():
+        if delivery is Delivery.NONE and observed.directions.get(direction.reverse()) is Delivery.ALL:
+            one_way += [direction, direction.reverse()]
+    if cluster is None or len(cluster.knet.links) != 1 or not one_way or predicted.failure is None:
+        return predicted
+    names = _endpoint_names(predicted.plan, cluster, traffic)
+    lost = _lasting_losses(_probe(predicted.variant, cluster, batch).unicast_losses, names)
+    directions = {}
+    if lost:
+        for direction in one_way:
+            is_lost = (direction.sender, direction.receiver) in lost
+            directions[direction] = Delivery.NONE if is_lost else Delivery.ALL
+    symptom = replace(predicted.health.symptom, directions=directions)
+    return replace(predicted, health=replace(predicted.health, symptom=symptom))
+
+
+def _probe(variant: LoadedVariant, cluster: PlanCorosync, batch: TimedBatch) -> DeliveryResult:
+    """Replace a cluster that has one link with probes that use its group and its ports, and predict them."""
+    from multicast_harness._internal.changes.needs.delivery_check import measure_delivery  # noqa: PLC0415  loads the needs
+    from multicast_harness._internal.changes.needs.workload import Workload  # noqa: PLC0415
+
+    (link,) = cluster.knet.links
+    workload = Workload(transport=cluster.transport.value, is_multicast=False, port=cluster.port)
+    if cluster.transport.needs_multicast:
+        workload = replace(workload, is_multicast=True, group=str(cluster.group), ttl=cluster.hops)
+    mesh: Data = {"mesh": list(cluster.endpoints(link)), "group": workload.group, "ttl": workload.ttl}
+    edits: list[Edit] = [(("traffic", _TRACE), mesh), (("expect",), None), (("duration",), duration(LONG_S))]
+    edits += [(("traffic", name), None) for name in variant.scenario.traffic]
+    return measure_delivery(batch.predict(workload.apply(build(edited(variant, edits)), ())))
+
+
+def _endpoint_names(plan: Plan, cluster: PlanCorosync, traffic: Traffic) -> dict[str, str]:
+    """Return the diagnosis' name for the node of each interface on the cluster's first link."""
+    names, endpoints = node_names(plan, traffic), cluster.endpoints(cluster.knet.links[0])
+    return {endpoint: names[node] for endpoint, node in zip(endpoints, cluster.hosts, strict=True)}
+
+
+def _lasting_losses(losses: Mapping[Pair, DeliveryLoss], names: Mapping[str, str]) -> dict[Pair, float]:
+    """Return the time at which each loss that breaks a ring begins, by its renamed sender and receiver."""
+    onsets_s = {}
+    for (sender, receiver), loss in losses.items():
+        if loss.breaks_cluster(_MIN_LOSS_S):
+            onsets_s[names[sender], names[receiver]] = loss.at_s
+    return onsets_s
+
+
+def select_default(
+    valid: ValidDraft, trace: LossTrace, observed: Symptom, batch: TimedBatch, traffic: Traffic
+) -> tuple[ValidDraft, SelectedDefault] | None:
+    """Return the first alternative to a vendor default that explains the evidence, and a draft that has it.
+
+    ``trace`` is the result for the unchanged draft. Raises TimeLimitError.
+    """
+    draft = valid.draft
+    settings = {switch.name: switch.settings for switch in draft.switches}
+    for selected in list_alternatives(trace.unknowns):
+        if batch.left_s < batch.within_s / 2:
+            break  # The prediction and the search for a fix need the remaining time.
+        entries = with_selected_default(settings, selected)
+        switches = tuple(replace(switch, settings=entries[switch.name]) for switch in draft.switches)
+        changed = replace(valid, draft=replace(draft, switches=switches))
+        try:
+            variant = load_draft(changed)
+            other = trace_losses(variant, build(variant), batch, traffic)
+        except ScenarioError:
+            continue  # The configuration contradicts this value, or a scenario cannot express it.
+        if other is not None and other.explains(observed):
+            return changed, selected
+    return None

@@ -1,0 +1,103 @@
+"""Propose the workarounds for lost multicast: a querier on the nodes' bridges, and a unicast transport."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from dataclasses import replace
+
+from multicast_harness._internal.case.change import propose
+from multicast_harness._internal.case.presentation.content import FixStep
+from multicast_harness._internal.case.proposals import Proposal, describe_nodes
+from multicast_harness._internal.case.site_needs import SiteNeeds
+from multicast_harness._internal.changes.needs.lost_multicast import shows_lost_multicast
+from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
+from multicast_harness._internal.changes.planned.files import NoPatchError, PlannedFiles
+from multicast_harness._internal.changes.planned.unicast import change_transport, unicast_transports
+from multicast_harness._internal.diagnosis.cause_types import Cause, Level
+from multicast_harness._internal.diagnosis.topics.simulation import QUERIER_CAUSES
+from multicast_harness._internal.ingest.draft.hosts.uplinks import uplink_at
+from multicast_harness._internal.site.changes import HostCommands
+
+_FILTERED = "all-multicast-filtered"
+_ON_SWITCHES = (*QUERIER_CAUSES, "port-filters-igmp", "port-filters-multicast")
+_HYPOTHESIS = "replica-hypothesis"
+_QUERIER_OPTIONS = (("mcast_router", 2, 1), ("mcast_query_use_ifaddr", 1, 0), ("mcast_querier", 1, 0))
+"""Each option, its new value and its default. A host ignores its own queries, so it needs mcast_router."""
+_RESTART = "nodes with different transports cannot communicate until corosync has restarted on all of them"
+
+
+def workarounds(
+    needs: SiteNeeds, causes: Sequence[Cause], diagnosed: Sequence[Proposal] = ()
+) -> Iterator[Proposal]:
+    """Yield the workarounds for those of some causes that stop multicast in the network, best first.
+
+    Another transport stops the whole cluster. It is therefore not offered if the model has shown that one of
+    the ``diagnosed`` proposals repairs a switch, even if the user has to make that change manually.
+    """
+    state = needs.state
+    # A symptom or a hypothesis counts only if the archives show that nothing but multicast is lost.
+    is_observed = shows_lost_multicast(state, needs.site)
+    avoided = []
+    for cause in causes:
+        is_vague = cause.kind.level is not Level.CAUSE or cause.key == _HYPOTHESIS
+        if cause.key in (*_ON_SWITCHES, _FILTERED) or (is_vague and is_observed):
+            avoided.append(cause)
+    if not avoided or not state.config.transport.needs_multicast:
+        return
+    proposals: list[Proposal] = []
+    if needs.unmet:  # Otherwise, the needs cannot show whether a querier helps.
+        proposals += _bridge_queriers(state)
+    on_switches = [cause for cause in avoided if cause.key in _ON_SWITCHES]
+    has_repair = any(each.moves and cause in each.causes for each in diagnosed for cause in on_switches)
+    if not has_repair and (needs.unmet or is_observed or avoided[0].key == _FILTERED):
+        proposals += _transports(needs)
+    for proposal in proposals:
+        yield replace(proposal, causes=tuple(avoided))
+
+
+def with_preferred_fix(workaround: Proposal, diagnosed: Sequence[Proposal]) -> Proposal:
+    """Add a note about the change to a switch that would make a workaround unnecessary, if there is one."""
+    on_switches = [cause for cause in workaround.causes if cause.key in _ON_SWITCHES]
+    for proposal in diagnosed:
+        if any(cause in proposal.causes for cause in on_switches):
+            commands = "; ".join(line.strip() for step in proposal.fix.steps for line in step.commands)
+            note = f"this fix is a workaround; if you can configure the switch, {proposal.fix.text} instead"
+            notes = (f"{note} ({commands})" if commands else note, *workaround.fix.notes)
+            return replace(workaround, fix=replace(workaround.fix, notes=notes))
+    return workaround
+
+
+def _bridge_queriers(state: SiteState) -> Iterator[Proposal]:
+    """Yield a querier on each bridge below a ring address, so that one remains if a node fails."""
+    edits = []
+    for node, config in state.files.items():
+        configuration, address = state.hosts[node].configuration, link_addresses(config, node).get(0)
+        uplink = uplink_at([configuration], str(address)) if configuration and address else None
+        if uplink is not None and uplink.bridge is not None:
+            start = f"ip link set dev {uplink.bridge.name} type bridge"
+            # A bridge sends no queries while its snooping is disabled.
+            commands, undo = [f"{start} mcast_snooping 1"], []
+            for option, value, default in _QUERIER_OPTIONS:
+                commands.append(f"{start} {option} {value}")
+                undo.append(f"{start} {option} {default}")
+            edits.append(HostCommands(device=node, commands=tuple(commands), undo=tuple(reversed(undo))))
+    if not edits:
+        return
+    text = "enable the querier of the bridge"
+    proposal = propose(f"{text} on {describe_nodes([edit.device for edit in edits], state.files)}", edits)
+    steps = (FixStep(device=edit.device, text=text, commands=edit.commands, undo=edit.undo) for edit in edits)
+    yield replace(proposal, fix=replace(proposal.fix, steps=tuple(steps)))
+
+
+def _transports(needs: SiteNeeds) -> Iterator[Proposal]:
+    state = needs.state
+    for transport in unicast_transports(needs.site, state.config):
+        files = PlannedFiles(needs.site)
+        with suppress(NoPatchError):
+            change_transport(files, state.config, transport)
+            nodes = describe_nodes(state.files, state.files)
+            proposal = propose(
+                f"change corosync to the unicast transport {transport} on {nodes}", files.patches()
+            )
+            yield replace(proposal, fix=replace(proposal.fix, notes=(_RESTART,)))

@@ -1,0 +1,80 @@
+"""The form in which each source proposes a fix, and the one fix that a case chooses from the proposals."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass
+
+from multicast_harness._internal.case.presentation.content import CaseFix
+from multicast_harness._internal.diagnosis.cause_types import Cause, FaultSite
+from multicast_harness._internal.diagnosis.topics.simulation import ModelFinding
+from multicast_harness._internal.search.fix.model import CandidateChange
+from multicast_harness._internal.site.changes import SiteChange
+from multicast_harness._internal.text import all_nodes, join_names
+
+
+@dataclass(frozen=True, slots=True, kw_only=True, eq=False)
+class Proposal:
+    """A possible part of a fix. The change of ``fix`` has not been applied to the files yet.
+
+    ``causes`` holds the diagnosed causes that the change is meant to remove. ``origin`` is set if the change
+    corrects the file in which a fault originates. It names the node or port, and is empty for a shared file.
+    ``findings`` holds the faults that the files have if the change restores a need. ``moves`` holds the
+    same change as edits of the imported scenario, if the model has run it.
+    """
+
+    fix: CaseFix
+    causes: tuple[Cause, ...] = ()
+    origin: FaultSite | None = None
+    findings: tuple[ModelFinding, ...] = ()
+    moves: tuple[CandidateChange, ...] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ChosenFix:
+    """The only fix of a case. The action, the patch, the scenario and the runbook are derived from it.
+
+    ``report`` describes the ``parts`` together, and its change is the result of applying them to the files.
+    """
+
+    report: CaseFix
+    parts: tuple[Proposal, ...]
+
+    @classmethod
+    def of(cls, fix: CaseFix) -> ChosenFix:
+        """Return a fix that has a single part, whose change has already been applied."""
+        return cls(report=fix, parts=(Proposal(fix=fix),))
+
+    @property
+    def change(self) -> SiteChange:
+        """The edits of the site's files."""
+        return self.report.change
+
+    def includes(self, proposed: CaseFix | None) -> bool:
+        """Return whether the change of a proposed fix is one of the parts."""
+        return proposed is not None and any(part.fix.change == proposed.change for part in self.parts)
+
+
+def describe_nodes(names: Collection[str], cluster: Collection[str]) -> str:
+    """Return a phrase for some nodes of a cluster, such as "pve1 and pve2" or "all three nodes"."""
+    if len(names) > 1 and set(names) == set(cluster):
+        return all_nodes(len(names))
+    return join_names(list(names))
+
+
+def group_by_nodes(clauses: Iterable[str], cluster: Collection[str]) -> list[str]:
+    """Merge the clauses that differ only in the name of one node, and abbreviate a list of all nodes."""
+    groups: dict[tuple[str, str], dict[str, None]] = {}
+    for clause in clauses:
+        words = clause.split(" ")
+        named = [word.rstrip(",") for word in words if word.rstrip(",") in cluster]
+        if len(named) != 1:
+            all_names = join_names(sorted(cluster))
+            short = clause.replace(all_names, describe_nodes(cluster, cluster)) if all_names else clause
+            groups.setdefault((short, ""), {})
+            continue
+        (node,) = named
+        position = [word.rstrip(",") for word in words].index(node)
+        before = "".join(f"{word} " for word in words[:position])
+        groups.setdefault((before, clause.removeprefix(before + node)), {})[node] = None
+    return [before + describe_nodes(nodes, cluster) + after for (before, after), nodes in groups.items()]

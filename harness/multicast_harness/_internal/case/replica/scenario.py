@@ -1,0 +1,260 @@
+"""Write a replica as a self-contained scenario with one variant for the fault and one for the fix."""
+
+from __future__ import annotations
+
+import tempfile
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
+
+from multicast_harness._internal.analysis.observations.model import Record
+from multicast_harness._internal.analysis.verdicts.judge import judge
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.case.presentation.content import CaseReport
+from multicast_harness._internal.case.proposals import ChosenFix
+from multicast_harness._internal.case.regression import MARK, NoScenarioError
+from multicast_harness._internal.case.replica.description import describe_replica, describe_run
+from multicast_harness._internal.engine.netns.workloads.paths import Path as TrafficPath
+from multicast_harness._internal.engine.runner.dispatch import Runs
+from multicast_harness._internal.engine.runner.request import RunRequest
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.net.protocols.firewall.packet import UDP
+from multicast_harness._internal.replica.cluster_runs import FaultRun, FixRun
+from multicast_harness._internal.replica.cluster_scenario import CLUSTER, FAULT, FIX
+from multicast_harness._internal.replica.daemons import Corosync
+from multicast_harness._internal.replica.injection import Injections
+from multicast_harness._internal.replica.investigation import Investigation
+from multicast_harness._internal.replica.linux_states import LinuxStates, Section
+from multicast_harness._internal.replica.site_replica import plan_of
+from multicast_harness._internal.testing.scenario_data import (
+    BlockList,
+    OneLine,
+    dump_scenario,
+    variant_changes,
+)
+from multicast_harness._internal.testing.trial import duration
+
+_BULK = "# The remainder is the recorded state of the hosts, and the differences from the real site."
+_BULK_KEYS = ("assumptions", "linux_states")
+_MARGIN_S = 5
+_MIN_PAUSE = "6s"
+"""The shortest pause that a run can measure at the replica's message rate."""
+
+
+def replica_scenario_text(
+    investigation: Investigation, report: CaseReport, fix: ChosenFix, fencing: Mapping[str, object] | None
+) -> str:
+    """Return the scenario, after both of its variants have passed in a lab. Raises NoScenarioError.
+
+    The removal of an injected fault is the variant ``fix`` only if the chosen fix edits no file.
+    """
+    injections = investigation.injections
+    recovers_from_injection = injections.removal is not None and injections.removal.recovers
+    if injections.matches and recovers_from_injection:
+        sections = _injected_fault(injections)
+        if not fix.change.obstacles:
+            del sections["variants"][FIX]
+    else:
+        sections = _restored_fault(investigation, report, fix)
+    if fencing and CLUSTER in sections["traffic"]:
+        sections["traffic"][CLUSTER]["fencing"] = dict(fencing)
+    sections["assumptions"] = [_without_empty(entry.as_data()) for entry in investigation.assumptions]
+    # The long sections come last, so that the reader sees the fault and the fix first.
+    bulk = {}
+    for key in _BULK_KEYS:
+        bulk[key] = sections.pop(key)
+    return "\n".join([MARK, dump_scenario(sections), _BULK, dump_scenario(_without_empty(bulk))])
+
+
+def _injected_fault(injections: Injections) -> Section:
+    """Return the scenario that injects the most likely hypothesis, and then removes it."""
+    assert injections.removal is not None
+    hypothesis, run = injections.matches[0]
+    sections = _cluster(run, injections.removal, "The injected fault is removed.")
+    sections["scenario"] = f"Hypothesis: {hypothesis.text}"
+    sections["source"] = "mcast diagnose; the fault was injected, and matches the evidence"
+    return sections
+
+
+def _restored_fault(investigation: Investigation, report: CaseReport, fix: ChosenFix) -> Section:
+    """Return the scenario for a cause in the recorded state. Raises NoScenarioError."""
+    is_reproduced = report.replica is not None and report.replica.status.is_match
+    is_verified = is_reproduced and investigation.findings.is_verified
+    others = [part.fix.text for part in fix.parts if part.fix.tested_in != "replica"]
+    if len(others) == len(fix.parts) or not is_verified:
+        raise NoScenarioError("no fix for the diagnosed cause was verified in the replica")
+    daemon = investigation.daemon
+    about_fix = " ".join((f"{fix.report.text}.", *(f"Not in this variant: {text}." for text in others)))
+    if isinstance(daemon, Corosync) and daemon.fault is not None and daemon.fix is not None:
+        sections = _cluster(daemon.fault, daemon.fix, about_fix)
+    else:
+        sections = _stream(investigation, about_fix)
+    sections["scenario"] = f"Regression test: {report.causes[0].title}"
+    sections["source"] = "mcast diagnose; the fault was found in a replica"
+    return sections
+
+
+def _without_empty(section: Mapping[str, object]) -> Section:
+    return {key: value for key, value in section.items() if value}
+
+
+def _cluster(fault: FaultRun, fix: FixRun, about_fix: str) -> Section:
+    """Return the scenario of two runs, with the expectations that their records meet."""
+    scenario = fault.scenario
+    is_restarted = scenario.onset.injection is None
+    sections = scenario.sections(fix.changes, restarts=is_restarted)
+    symptoms = passing_expectations(sections, FAULT, list(_symptoms(fault)), fault.records)
+    if not symptoms:
+        symptoms = passing_expectations(sections, FAULT, list(_stalls(fault)), fault.records)
+    if not symptoms:
+        raise NoScenarioError(f"no expectation can express the symptom: {describe_run(fault)}")
+
+    # Only the last check must pass, because a cluster may need the restarts to recover.
+    checks = [scenario.healthy_at(scenario.recovered_s)]
+    if is_restarted:
+        checks.append(scenario.healthy_at(scenario.restarted_s))
+    healthy = passing_expectations(sections, FIX, checks, fix.records)
+    if checks[-1] not in healthy:
+        raise NoScenarioError("the expectations of a healthy cluster do not pass after the fix")
+
+    before = []
+    if scenario.onset.starts_healthy:
+        before = passing_expectations(sections, FAULT, [scenario.whole_before_fault()], fault.records)
+    variants = sections["variants"]
+    about_fault = f"{describe_run(fault)}."
+    expected = BlockList(before + symptoms)
+    variants[FAULT] = {"role": FAULT, "about": about_fault, **variants[FAULT], "expect": expected}
+    variants[FIX] = {"role": FIX, "about": about_fix, **variants[FIX], "expect": BlockList(healthy)}
+    return sections
+
+
+def _symptoms(run: FaultRun) -> Iterator[Section]:
+    """Yield the expectations that could describe the fault."""
+    scenario, symptom = run.scenario, run.health.symptom
+    at_end: Section = {"cluster": CLUSTER, "at": duration(scenario.observed_s)}
+    if symptom.has_cluster_fault or symptom.stopped:
+        # Exact memberships can be expected only if none has changed since the fault took effect.
+        has_constant_views = all(len(views) == 1 for views in run.health.views.values())
+        is_steady = has_constant_views and not symptom.stopped
+        rings: Section = {}
+        for node, view in symptom.views.items():
+            rings[node] = sorted(view.members or ())
+        has_partial_ring = any(len(members) < symptom.size for members in rings.values())
+        if is_steady and has_partial_ring:
+            yield OneLine(at_end, ring=rings)
+        else:
+            yield at_end | {"ring": "split"}
+        if any(symptom.links.values()):
+            yield at_end | {"links": "down"}
+    if symptom.lacks_device:
+        yield at_end | {"device_vote": "missing"}
+
+
+def _stalls(run: FaultRun) -> Iterator[Section]:
+    """Yield the expectations that could describe a ring that is complete at the end, but has stalled."""
+    period = {
+        "cluster": CLUSTER,
+        "at": duration(run.scenario.observed_s),
+        "since": duration(run.scenario.effect_s),
+    }
+    yield OneLine(period, new_rings={"at_least": 1})
+    yield OneLine(period, longest_pause={"at_least": _MIN_PAUSE})
+
+
+def passing_expectations(
+    sections: Section, variant: str, candidates: Sequence[Section], records: Sequence[Record]
+) -> list[Section]:
+    """Return the expectations that the records of a variant meet."""
+    if not candidates:
+        return []
+    with_candidates = sections["variants"][variant] | {"expect": list(candidates)}
+    plan = plan_of(sections | {"variants": {variant: with_candidates}}, variant)
+    failed_places = set()
+    for verdict in judge(plan, records):
+        if verdict.status is not Status.PASSED:
+            failed_places.add(verdict.expectation.where)
+    # A candidate can result in several expectations of the plan, which then share its place in the file.
+    places = dict.fromkeys(expectation.where for expectation in plan.expectations)
+    passing = []
+    for candidate, place in zip(candidates, places, strict=True):
+        if place not in failed_places:
+            passing.append(candidate)
+    return passing
+
+
+def _stream(investigation: Investigation, about_fix: str) -> Section:
+    """Return a scenario that sends a stream along a lost multicast path, after running it."""
+    replica, findings = investigation.replica, investigation.findings
+    path = _path_to_check(investigation)
+    from_s = replica.expiry_s + _MARGIN_S
+    delivery = {"deliver": "flow", "from": duration(from_s)}
+    states = LinuxStates(replica)
+    network = states.network()
+    fault = {
+        "role": FAULT,
+        "about": f"{describe_replica(investigation)}.",
+        "expect": [delivery | {"result": "none"}],
+    }
+    fix = {
+        "role": FIX,
+        "about": about_fix,
+        "network": variant_changes(network, states.network(findings.changes, "fixed")),
+        "expect": [delivery | {"result": "all"}],
+    }
+    sections: Section = {
+        "scenario": "A replica",
+        "source": "mcast diagnose",
+        "speed": 1,
+        "duration": duration(from_s + _MARGIN_S),
+        "network": network,
+        "traffic": {"flow": _stream_traffic(investigation, path)},
+        "variants": {FAULT: fault, FIX: fix},
+        "linux_states": states.blocks,
+    }
+    _check(sections, investigation.backend)
+    return sections
+
+
+def _path_to_check(investigation: Investigation) -> TrafficPath:
+    """Return a lost multicast path. Raises NoScenarioError if a scenario cannot show the loss."""
+    findings = investigation.findings
+    lost = [path for path in findings.lost if path.destination.is_multicast]
+    if not lost:
+        name = investigation.replica.application.name
+        raise NoScenarioError(f"a scenario can check only the multicast of {name}, and none is lost")
+    if first := investigation.trials.first_sender:
+        raise NoScenarioError(f"a scenario cannot express that {first} must send first")
+    # Prefer a path that caused the fault to one whose loss the daemon tolerated, as a VRRP master does.
+    faulty_hosts = {cause.host for cause in findings.causes}
+    for path in lost:
+        if path.receiver in faulty_hosts:
+            return path
+    return lost[0]
+
+
+def _stream_traffic(investigation: Investigation, path: TrafficPath) -> Section:
+    """Return the traffic entry that sends along a path, as UDP or else as VRRP."""
+    network = investigation.replica.network
+    protocol: Section = {"port": path.port} if path.protocol == UDP else {"pattern": "keepalived"}
+    return {
+        **protocol,
+        "group": str(path.destination),
+        "ttl": path.ttl,
+        "rate": "10/s",
+        "senders": [f"{path.sender}.{network.endpoint(path.sender, path.link)}"],
+        "receivers": [f"{path.receiver}.{network.endpoint(path.receiver, path.link)}"],
+    }
+
+
+def _check(sections: Section, backend: str) -> None:
+    """Raise NoScenarioError unless both variants pass."""
+    with tempfile.TemporaryDirectory(prefix="mcast-replica-") as folder, Runs() as runs:
+        for variant in (FAULT, FIX):
+            plan = plan_of(sections, variant, Path(folder))
+            runs.submit(variant, RunRequest(plan=plan, backend=backend, parent=Path(folder)))
+        for variant in (FAULT, FIX):
+            outcome = runs.wait(variant)
+            if outcome.exit_code is not ExitCode.PASSED:
+                problem = outcome.error or "its expectations are not met"
+                raise NoScenarioError(
+                    f"the scenario does not behave like the replica in {variant}: {problem}"
+                )

@@ -1,0 +1,199 @@
+"""Build advice for a customer with a network fault.
+
+The advice covers the fix, its configuration commands, and the packet loss to expect until the fix is applied.
+A fix that the scenario file defines is preferred. If the file defines no fix, the module searches for a fix.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.changes.change_check.formatting import format_forecast, format_transition
+from multicast_harness._internal.changes.change_check.transition import forecast, predict_transitions
+from multicast_harness._internal.emit.hosts import commands_between
+from multicast_harness._internal.emit.network import DeviceCommands
+from multicast_harness._internal.emit.steps import Step
+from multicast_harness._internal.emit.substitution import fill_placeholders
+from multicast_harness._internal.engine.runner.folder import SOURCE
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.reporting.html.customer import Advice, Change, Device
+from multicast_harness._internal.scenario.loader import LoadedFile, LoadedVariant, load
+from multicast_harness._internal.scenario.model import VariantRole
+from multicast_harness._internal.search.fix.search import apply_changes, find_fixes
+from multicast_harness._internal.search.fix.verification import verify
+
+_SEARCH_TIMEOUT_S = 20.0
+_MAX_VARIANTS = 4
+"""The maximum number of variants without a role that are tried as a fix."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Remedy:
+    """The plan of a fixed network, and the configuration commands that apply the fix."""
+
+    plan: Plan
+    parts: tuple[DeviceCommands, ...]
+
+    @property
+    def doubts(self) -> tuple[bool, bool]:
+        """Two flags that describe the weaknesses of a fix's configuration commands.
+
+        The first flag is true if any change has no known command, and the second is true if any command is
+        unverified.
+        """
+        steps = [part.steps for part in self.parts]
+        return any(part_steps.without for part_steps in steps), not all(
+            part_steps.is_verified for part_steps in steps
+        )
+
+
+def advice_for(outcome: Outcome) -> tuple[Advice, Plan] | None:
+    """Return advice on fixing the fault in a run, and the plan of the fixed network.
+
+    Return None if no fix is known. Raises ScenarioError if the run's scenario can no longer be read.
+    """
+    if outcome.plan.configure_steps:  # advice describes the changes to a network with one configuration
+        return None
+    file = _source(outcome)
+    variant = file.variant(outcome.plan.variant)
+    if variant.role is VariantRole.FIX and outcome.status is Status.PASSED:
+        return None
+    remedy = _declared_fix(file, variant) or _searched_fix(file, variant)
+    if remedy is None:
+        return None
+    steps = [
+        step for part in remedy.parts for primary in part.steps.steps for step in (primary, *primary.others)
+    ]
+    advice = Advice(
+        devices=tuple(map(_device, remedy.parts)),
+        until_then=tuple(format_forecast(forecast(variant))) if _uses_multicast(outcome.plan) else (),
+        meanwhile=tuple(
+            line.strip() for line in format_transition(predict_transitions(variant, remedy.plan))
+        ),
+        names={name: meaning for step in steps for name, meaning in step.names.items()},
+    )
+    return advice, remedy.plan
+
+
+def _uses_multicast(plan: Plan) -> bool:
+    """Return False if all the traffic of a plan comes from unicast clusters."""
+    return bool(plan.streams) or not all(
+        isinstance(tool, PlanCorosync) and not tool.transport.needs_multicast for tool in plan.tools
+    )
+
+
+def declared_advice(outcome: Outcome) -> tuple[Advice, Plan] | None:
+    """Return the changes and the plan of the fix that a run's scenario file defines, without a search."""
+    if outcome.plan.configure_steps:
+        return None
+    try:
+        file = _source(outcome)
+        variant = file.variant(outcome.plan.variant)
+        remedy = _declared_fix(file, variant) or _passing_variant(file, variant)
+    except ScenarioError:  # The report on a run does not need the scenario file.
+        return None
+    return None if remedy is None else (Advice(devices=tuple(map(_device, remedy.parts))), remedy.plan)
+
+
+def _source(outcome: Outcome) -> LoadedFile:
+    """Load the scenario file of a run, preferring the copy in the run folder.
+
+    If the copy cannot be loaded, use the original file, from which relative paths to custom profiles can be
+    resolved.
+    """
+    copy = (outcome.folder or Path()) / SOURCE
+    try:
+        return load(copy)
+    except ScenarioError:
+        if not outcome.plan.file.exists():
+            raise
+        return load(outcome.plan.file)
+
+
+def _declared_fix(file: LoadedFile, variant: LoadedVariant) -> _Remedy | None:
+    """Return a fix that the scenario file defines for a variant.
+
+    A fix whose commands are complete and verified is preferred.
+    """
+    found = [
+        remedy
+        for candidate in file.variants
+        if candidate.role is VariantRole.FIX and (remedy := _remedy_from(variant, candidate)) is not None
+    ]
+    return min(found, key=lambda remedy: remedy.doubts, default=None)
+
+
+def _passing_variant(file: LoadedFile, variant: LoadedVariant) -> _Remedy | None:
+    """For a failed variant without a role, return another variant that meets the same expectations."""
+    if variant.role is not None:
+        return None
+    others = [
+        candidate
+        for candidate in file.variants
+        if candidate is not variant and candidate.scenario.expect == variant.scenario.expect
+    ]
+    remedies = (_remedy_from(variant, candidate) for candidate in others[:_MAX_VARIANTS])
+    return next(filter(None, remedies), None)
+
+
+def _remedy_from(variant: LoadedVariant, fix: LoadedVariant) -> _Remedy | None:
+    try:
+        parts = commands_between(variant.scenario, fix.scenario, profiles=fix.profiles)
+    except KeyError:  # the fix has different devices, and commands cannot add a device
+        return None
+    plan = build(fix)
+    if not parts or plan.configure_steps or predict(plan).outcome.status is not Status.PASSED:
+        return None
+    try:
+        before = predict(build(apply_changes(variant, (), fix))).outcome.status
+    except ScenarioError:  # the expectations refer to a timeline step of the fix
+        before = None
+    return None if verify(before, Status.PASSED).is_refuted else _Remedy(plan=plan, parts=parts)
+
+
+def _searched_fix(file: LoadedFile, variant: LoadedVariant) -> _Remedy | None:
+    expect = next((candidate for candidate in file.variants if candidate.role is VariantRole.FIX), None)
+    if expect is None and variant.role is VariantRole.FAULT:
+        return None  # the variant expects the fault itself
+    try:
+        found = find_fixes(variant, build(variant), expect=expect, within_s=_SEARCH_TIMEOUT_S)
+    except ScenarioError:  # the model cannot evaluate the scenario
+        return None
+    for fix in found.fixes[:1]:
+        after = apply_changes(variant, fix.moves, expect)
+        return _Remedy(
+            plan=fix.plan, parts=commands_between(variant.scenario, after.scenario, profiles=after.profiles)
+        )
+    return None
+
+
+def _device(part: DeviceCommands) -> Device:
+    return Device(
+        name=part.device,
+        title=part.title if part.platform is not None else "",
+        typed=fill_placeholders(part.platform.typed) if part.platform is not None else "",
+        changes=tuple(_change(step) for step in part.steps.steps),
+        by_hand=part.steps.without,
+        members=part.devices,
+    )
+
+
+def _change(step: Step) -> Change:
+    return Change(
+        what=step.what,
+        lines=step.lines,
+        by_clicks=step.by_clicks,
+        keep=step.keep,
+        undo=step.undo,
+        proof=step.proof,
+        shows=step.shows,
+        watch=step.watch,
+        is_verified=step.verified,
+    )

@@ -1,0 +1,57 @@
+"""Combine the findings about the changed lines with those about the needs of the cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from multicast_harness._internal.changes.change_check.cluster_needs.deliberate_moves import (
+    DeliberateMoves,
+    Finding,
+)
+from multicast_harness._internal.changes.change_check.cluster_needs.dependencies import LineDependencies
+from multicast_harness._internal.changes.change_check.line_diff import SettingChange
+from multicast_harness._internal.changes.change_check.needs_check import (
+    NeedOptions,
+    NeedsCheck,
+    flooding_doubts,
+)
+from multicast_harness._internal.changes.change_check.pairing import DevicePair
+from multicast_harness._internal.changes.needs.crossings import traced_routes
+from multicast_harness._internal.changes.needs.end_state.host_behaviour import reload_assumptions
+from multicast_harness._internal.changes.needs.end_state.limits import limit_assumptions
+from multicast_harness._internal.changes.needs.end_state.results import subnet_routes
+from multicast_harness._internal.changes.needs.start_comparison import start_mismatches
+from multicast_harness._internal.ingest.load import Site
+
+
+def revise_with_needs(
+    findings: Sequence[Finding],
+    needs: NeedsCheck,
+    sites: tuple[Site, Site],
+    hosts: Sequence[DevicePair],
+    options: NeedOptions,
+) -> list[Finding]:
+    """Return the findings without the losses that the needs show to be deliberate, and with their doubts.
+
+    ``sites`` holds OLD and NEW, and ``hosts`` the two versions of each file that does not configure a switch.
+    """
+    cluster_changes: list[SettingChange] = []
+    for pair in hosts:
+        if pair.new.device.cluster:
+            cluster_changes += pair.changes
+    revised = list(DeliberateMoves(needs, cluster_changes).revise(findings))
+    revised += list(needs.uncertain_needs(revised))
+    revised += needs.listed_faults()
+    revised += needs.tracking_assumptions()
+    revised += limit_assumptions(needs.before, needs.after, needs.source)
+    # An address may be idle in OLD, so the paths within the subnets prove nothing about the other needs.
+    for trace in (traced_routes, subnet_routes):
+        dependencies = LineDependencies((needs.old, needs.new), sites, needs.cablings.possible_ports, trace)
+        revised += dependencies.doubts([needs.new])
+    revised += flooding_doubts(needs.old, [needs.new], needs.source)
+    if options.checks_order:
+        old_site, _ = sites
+        revised += needs.precautions()
+        revised += reload_assumptions(needs.before, needs.after, needs.source)
+        revised += start_mismatches(needs.before, old_site, keeps_connections=needs.comparison.keeps_quorum)
+    return revised

@@ -1,0 +1,405 @@
+"""Simulations of a corosync cluster for ``check-change``, and the comparison of their results.
+
+The cluster runs on the imported network to show whether its links and its quorum device work. Changed
+settings matter only when something fails, so they are tried on an ideal network with one failure at a time.
+Changed quorum settings are also tried against the failures of the imported switches and their links.
+"""
+
+from __future__ import annotations
+
+import json
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import ClusterLink
+from multicast_harness._internal.analysis.verdicts import phrases
+from multicast_harness._internal.analysis.verdicts.availability import Availability
+from multicast_harness._internal.analysis.verdicts.fencing import assess_cluster
+from multicast_harness._internal.analysis.verdicts.outages import STALL_S
+from multicast_harness._internal.engine.runner.predict import Prediction
+from multicast_harness._internal.ingest.draft.model import Draft
+from multicast_harness._internal.ingest.draft.text import network_text
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.scenario.cluster_config.redaction import without_secrets
+from multicast_harness._internal.site.cluster import ClusterConfig, Transport
+from multicast_harness._internal.testing.trial import trial_scenario
+
+_OBSERVED_S = 60
+"""The length of the observation period that follows the time allowed for failure detection."""
+_SERVER = "quorum-device"
+_DEVICE_SUBNET = 9
+"""The number of the quorum device's subnet. The corosync links use the numbers 0 to 7."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ClusterResult:
+    """The state of a cluster at the end of a simulation, and the outages that led to it.
+
+    ``links_up`` holds the node, the peer and the link number of each working link. ``with_device`` lists the
+    nodes that have the votes of the quorum device. ``summary`` states the margin before fencing.
+    """
+
+    is_whole: bool
+    quorate: tuple[str, ...]
+    has_split_brain: bool
+    links_up: tuple[tuple[str, str, int], ...]
+    with_device: tuple[str, ...]
+    fenced: tuple[str, ...]
+    at_risk: tuple[str, ...]
+    longest_pause_s: float
+    summary: str
+    fencing_conflict: str = ""
+
+
+def measure_cluster(prediction: Prediction) -> ClusterResult:
+    """Return the state of the only cluster in a prediction."""
+    plan = prediction.outcome.plan
+    history = History(prediction.records, plan)
+    (cluster,) = plan.tools
+    assert isinstance(cluster, PlanCorosync)
+    log = history.clusters
+    end_s = plan.duration_s - 1
+    running = [node for node in cluster.hosts if log.is_running(node, end_s)]
+
+    is_whole = True
+    quorate = []
+    with_device = []
+    for node in running:
+        ring_members = log.members(cluster.number, node, end_s)
+        if set(ring_members) != set(running):
+            is_whole = False
+        if log.is_quorate(cluster, node, end_s):
+            quorate.append(node)
+        if _has_device_votes(history, cluster, node, end_s):
+            with_device.append(node)
+
+    assessment = assess_cluster(history, cluster)
+    pauses_s = [pause.length_s for pause in assessment.pauses]
+    return ClusterResult(
+        is_whole=is_whole,
+        quorate=tuple(quorate),
+        has_split_brain=Availability(history, cluster).has_split_brain(),
+        links_up=_working_links(prediction, end_s),
+        with_device=tuple(with_device),
+        fenced=assessment.fenced,
+        at_risk=assessment.at_risk,
+        longest_pause_s=max(pauses_s, default=0.0),
+        summary=assessment.summary,
+        fencing_conflict=assessment.conflict,
+    )
+
+
+def _working_links(prediction: Prediction, at_s: float) -> tuple[tuple[str, str, int], ...]:
+    """Return the node, the peer and the number of each link that is up according to its last record."""
+    is_up: dict[tuple[str, str, int], bool] = {}
+    for record in prediction.records:
+        if isinstance(record, ClusterLink) and record.at_s <= at_s:
+            is_up[record.host, record.peer, record.link] = record.up
+    return tuple(sorted(link for link in is_up if is_up[link]))
+
+
+def _has_device_votes(history: History, cluster: PlanCorosync, node: str, at_s: float) -> bool:
+    """Return whether the last quorum report of a node includes the votes of the quorum device."""
+    all_reports = history.clusters.quorum_reports(cluster.number, node) or ()
+    reports = [report for report in all_reports if report.at_s <= at_s]
+    if not reports:
+        return False
+    votes = dict(zip(cluster.hosts, cluster.votes, strict=True))
+    members = history.clusters.members(cluster.number, node, at_s)
+    # Any votes beyond those of the ring's members come from the quorum device.
+    return reports[-1].votes > sum(votes[member] for member in members)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Failure:
+    """A failure case to simulate. ``title`` completes a sentence that begins with "if"."""
+
+    title: str
+    crash: str = ""
+    cut_links: tuple[int, ...] | None = ()
+    """The links that fail between the two parts of the cluster. None stands for all links."""
+    alone: str = ""
+    """The only node in the second part. By default, the parts are the two halves of the cluster."""
+    from_start: bool = False
+    imported_step: Mapping[str, object] | None = None
+    """The timeline step of a failure that occurs on the imported network instead of the ideal one."""
+
+
+def regression(before: ClusterResult, after: ClusterResult, failure: Failure | None = None) -> str:
+    """Describe the most serious way in which a result is worse than before, or return an empty string."""
+    if after.has_split_brain and not before.has_split_brain:
+        return "two parts of the cluster would have quorum at the same time"
+    starts_in_parts = failure is not None and failure.from_start
+    if before.has_split_brain or starts_in_parts:
+        return ""  # In these cases, withholding quorum is the safe reaction.
+    lost = [node for node in before.quorate if node not in after.quorate]
+    problem = ""
+    # A node that was already at risk may be fenced without counting as a regression.
+    if len(after.fenced) > len(before.fenced) + len(before.at_risk):
+        problem = f"{phrases.listed(after.fenced)} would be fenced"
+    elif len(after.quorate) < len(before.quorate):
+        problem = f"{phrases.listed(lost)} would have no quorum"
+    elif before.is_whole and not after.is_whole:
+        problem = "the ring would split"
+    elif failure is None and before.longest_pause_s < STALL_S <= after.longest_pause_s:
+        problem = "the ring would stall"
+    return f"{problem}: {after.summary}" if problem else ""
+
+
+def link_numbers(config: ClusterConfig) -> tuple[int, ...]:
+    """Return the numbers of the links that a configuration uses."""
+    if config.transport is not Transport.KNET:
+        return (0,)
+    return tuple(link.number for link in config.knet.links)
+
+
+def distinct_nodes(plans: Sequence[Plan]) -> tuple[str, ...]:
+    """Return the first node, the last node, and one node for each other role in the quorum.
+
+    Two nodes have the same role if, in every plan, they have equal votes and neither can break a tie.
+    """
+    clusters: list[PlanCorosync] = []
+    for plan in plans:
+        clusters += [tool for tool in plan.tools if isinstance(tool, PlanCorosync)]
+    hosts = clusters[0].hosts
+    first, last = hosts[0], hosts[-1]
+
+    # The first and the last node are always chosen, so they represent their roles.
+    node_by_role: dict[object, str] = {}
+    for node in (first, last, *hosts):
+        roles = tuple(_quorum_role(cluster, node) for cluster in clusters)
+        node_by_role.setdefault(roles, node)
+    chosen = {last, *node_by_role.values()}
+    return tuple(node for node in hosts if node in chosen)
+
+
+def _quorum_role(cluster: PlanCorosync, node: str) -> tuple[int, int | None]:
+    """Return the votes of a node, and its node ID if the node may break a tie."""
+    index = cluster.hosts.index(node)
+    votes, node_id = cluster.votes[index], cluster.node_ids[index]
+    tie_breakers = _tie_breakers(cluster)
+    if not tie_breakers:
+        return votes, None
+    is_lowest_or_highest = node_id in {min(cluster.node_ids), max(cluster.node_ids)}
+    if is_lowest_or_highest or node_id in tie_breakers:
+        return votes, node_id
+    return votes, None
+
+
+def _tie_breakers(cluster: PlanCorosync) -> list[str | int]:
+    """Return the tie breakers of the quorum device and of votequorum: "lowest", "highest" or node IDs."""
+    quorum = cluster.quorum
+    tie_breakers: list[str | int] = []
+    if quorum.device is not None:
+        tie_breakers.append(quorum.device.tie_breaker)
+    has_custom_node = quorum.auto_tie_breaker_node != "lowest"
+    if quorum.auto_tie_breaker or has_custom_node:
+        if isinstance(quorum.auto_tie_breaker_node, str):
+            tie_breakers.append(quorum.auto_tie_breaker_node)
+        else:
+            tie_breakers += quorum.auto_tie_breaker_node
+    return tie_breakers
+
+
+def failures(old: ClusterConfig, new: ClusterConfig, nodes: tuple[str, ...]) -> Iterator[Failure]:
+    """Yield the single failures used to compare two configurations, including a crash of each given node."""
+    for node in nodes:
+        yield Failure(title=f"{node} fails", crash=node)
+    links = link_numbers(old)
+    if len(links) > 1:  # The failure of a cluster's only link is the split below.
+        for number in links:
+            yield Failure(title=f"link {number} fails", cut_links=(number,))
+    if old.quorum.device is not None or new.quorum.device is not None:
+        yield Failure(title="the quorum device fails", crash=_SERVER)
+    yield Failure(title="the cluster splits in two", cut_links=None)
+    yield Failure(title="the cluster starts in two parts", cut_links=None, from_start=True)
+
+
+def isolations(nodes: tuple[str, ...]) -> Iterator[Failure]:
+    """Yield the failures in which one of ``nodes`` keeps running but cannot reach the other nodes."""
+    for node in nodes:
+        yield Failure(title=f"{node} is cut off", cut_links=None, alone=node)
+        yield Failure(title=f"{node} starts cut off", cut_links=None, alone=node, from_start=True)
+
+
+def switch_failures(old: Draft, new: Draft) -> Iterator[Failure]:
+    """Yield a failure for each switch and each non-parallel inter-switch link that both drafts contain."""
+    common_switches = _switch_names(old) & _switch_names(new)
+    for name in sorted(common_switches):
+        yield Failure(title=f"switch {name} fails", imported_step={"power_off": name})
+    common_links = _single_links(old) & _single_links(new)
+    for ends in sorted(common_links):
+        first, second = ends
+        title = f"the link between {first} and {second} fails"
+        yield Failure(title=title, imported_step={"silence": {"between": ends}})
+
+
+def _switch_names(draft: Draft) -> set[str]:
+    """Return the names of a draft's switches, without the bridges of hosts."""
+    return {switch.name for switch in draft.switches if switch.settings.get("profile") != "linux-bridge"}
+
+
+def _single_links(draft: Draft) -> set[tuple[str, ...]]:
+    """Return the pairs of switches that exactly one link connects."""
+    names = _switch_names(draft)
+    link_counts = Counter(tuple(sorted(link.between)) for link in draft.links)
+    pairs = set()
+    for pair, count in link_counts.items():
+        joins_two_switches = len(names.intersection(pair)) == 2
+        if count == 1 and joins_two_switches:
+            pairs.add(pair)
+    return pairs
+
+
+def imported_plan(
+    draft: Draft,
+    config: ClusterConfig,
+    fencing: Mapping[str, object],
+    step: Mapping[str, object] | None = None,
+) -> Plan:
+    """Return a plan that runs the cluster on the imported network.
+
+    ``step`` is a timeline step that occurs after the cluster has started. Raises ScenarioError if the
+    generated scenario is invalid.
+    """
+    cluster: dict[str, object] = {"corosync": [node.name for node in draft.nodes]}
+    if draft.message_size is not None:
+        cluster["size"] = draft.message_size
+    at_s = 0
+    steps: list[object] = []
+    if step is not None:
+        at_s = _settled_s(config)
+        steps.append({"at": f"{at_s}s", **step})
+    duration_s = at_s + _settled_s(config) + _OBSERVED_S
+    return _plan(
+        network=network_text(draft),
+        cluster=cluster,
+        config=draft.cluster,
+        fencing=fencing,
+        duration_s=duration_s,
+        steps=steps,
+    )
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class IdealNetwork:
+    """A network with two switches for each corosync link, and half of the nodes on each switch.
+
+    Every node reaches the quorum device through an additional switch. The methods raise ScenarioError.
+    """
+
+    nodes: tuple[str, ...]
+    fencing: Mapping[str, object]
+
+    def plan(self, config: ClusterConfig, failure: Failure) -> Plan:
+        """Return a plan that runs the cluster with the given configuration and injects one failure."""
+        at_s = 0 if failure.from_start else _settled_s(config)
+        steps: list[object] = []
+        for number in link_numbers(config):
+            is_cut = failure.cut_links is None or number in failure.cut_links
+            if is_cut:
+                switches = [f"a{number}", f"b{number}"]
+                steps.append({"at": f"{at_s}s", "silence": {"between": switches}})
+        # Only one of the two compared configurations may have a quorum device.
+        is_missing_server = failure.crash == _SERVER and config.quorum.device is None
+        if failure.crash and not is_missing_server:
+            steps.append({"at": f"{at_s}s", "crash": failure.crash})
+        duration_s = at_s + _settled_s(config) + _OBSERVED_S
+        network = self._network(config, failure.alone)
+        return _plan(
+            network=network,
+            cluster=self._cluster(config),
+            config=config.text,
+            fencing=self.fencing,
+            duration_s=duration_s,
+            steps=steps,
+        )
+
+    def mixed_plan(self, config: ClusterConfig, other: ClusterConfig) -> Plan:
+        """Return the plan of a cluster in which only the last node has the configuration ``other``.
+
+        The configuration versions are removed. A running node reloads the new file, whereas the simulated
+        nodes start, which makes the nodes with the older version exit.
+        """
+        text = without_secrets(config.text, omit=("config_version",))
+        other_text = without_secrets(other.text, omit=("config_version",))
+        cluster = self._cluster(config) | {"except": {self.nodes[-1]: {"config": other_text}}}
+        return _plan(
+            network=self._network(config),
+            cluster=cluster,
+            config=text,
+            fencing=self.fencing,
+            duration_s=_settled_s(config),
+            steps=[],
+        )
+
+    def _cluster(self, config: ClusterConfig) -> dict[str, object]:
+        links = {str(number): f"eth{number}" for number in link_numbers(config)}
+        device = {} if config.quorum.device is None else {"quorum_device": {"on": _SERVER}}
+        return {"corosync": list(self.nodes), "links": links, **device}
+
+    def _network(self, config: ClusterConfig, alone: str = "") -> str:
+        """Return the ``network`` section. Link N has the switches aN and bN, and the quorum device has q0.
+
+        The second half of the nodes, or only the node ``alone``, is on the b switches.
+        """
+        switches = []
+        links = []
+        for number in link_numbers(config):
+            pair = [f"a{number}", f"b{number}"]
+            switches += pair
+            links.append({"between": pair})
+        if config.quorum.device is not None:
+            switches.append("q0")
+        network = {
+            "switches": {name: {"profile": "class-d"} for name in switches},
+            "links": links,
+            "nodes": self._hosts(config, alone),
+        }
+        return f"network: {json.dumps(network)}"
+
+    def _hosts(self, config: ClusterConfig, alone: str) -> dict[str, object]:
+        """Return the ``nodes`` section: the cluster's nodes, and the server of the quorum device."""
+        has_device = config.quorum.device is not None
+        half = (len(self.nodes) + 1) // 2
+        second_part = (alone,) if alone else self.nodes[half:]
+        hosts: dict[str, object] = {}
+        for host_number, name in enumerate(self.nodes, start=1):
+            side = "b" if name in second_part else "a"
+            nics = {}
+            for link in link_numbers(config):
+                nics[f"eth{link}"] = _interface(f"{side}{link}", subnet=link, host=host_number)
+            if has_device:
+                nics[f"eth{_DEVICE_SUBNET}"] = _interface("q0", subnet=_DEVICE_SUBNET, host=host_number)
+            hosts[name] = {"nics": nics}
+        if has_device:
+            hosts[_SERVER] = _interface("q0", subnet=_DEVICE_SUBNET, host=len(self.nodes) + 1)
+        return hosts
+
+
+def _interface(switch: str, *, subnet: int, host: int) -> dict[str, str]:
+    return {"on": switch, "address": f"198.18.{subnet}.{host}/24"}
+
+
+def _settled_s(config: ClusterConfig) -> int:
+    """Return the time to allow for a cluster to start, or to detect a failure and recover."""
+    return round(20 + 2 * config.token_s + config.consensus_s)
+
+
+def _plan(
+    network: str,
+    cluster: Mapping[str, object],
+    config: str,
+    fencing: Mapping[str, object],
+    duration_s: int,
+    steps: list[object],
+) -> Plan:
+    # The imported network has no IPv6 addresses or filters.
+    entry = {**cluster, "version": 4, "config": without_secrets(config)}
+    if fencing:
+        entry["fencing"] = fencing
+    return build(trial_scenario(network, {"ring": entry}, steps, duration_s=duration_s))

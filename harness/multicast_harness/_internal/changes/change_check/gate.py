@@ -1,0 +1,599 @@
+"""Check a configuration change before rollout.
+
+Every changed line is either evaluated, known to be irrelevant, or reported as unverified.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
+from functools import cached_property, partial
+from ipaddress import IPv6Address
+
+from multicast_harness._internal.analysis.verdicts.model import FencingState
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode, AssumptionTopic
+from multicast_harness._internal.changes.change_check.blame import Blame, Culprit
+from multicast_harness._internal.changes.change_check.check_result import CheckResult
+from multicast_harness._internal.changes.change_check.cluster_check import (
+    ClusterCheck,
+    ClusterComparison,
+    IsRepaired,
+)
+from multicast_harness._internal.changes.change_check.cluster_needs.deliberate_moves import Finding
+from multicast_harness._internal.changes.change_check.cluster_needs.findings import revise_with_needs
+from multicast_harness._internal.changes.change_check.comparison import NetworkComparison, compare
+from multicast_harness._internal.changes.change_check.config_version import StaleVersion, stale_versions
+from multicast_harness._internal.changes.change_check.hosts import cluster_lines
+from multicast_harness._internal.changes.change_check.hosts.changes import host_findings
+from multicast_harness._internal.changes.change_check.hosts.firewall_lines import firewall_findings
+from multicast_harness._internal.changes.change_check.ignored_changes import ignored_change_notes
+from multicast_harness._internal.changes.change_check.inputs.recorded_faults import (
+    summarise_recorded_faults,
+)
+from multicast_harness._internal.changes.change_check.inputs.snapshot_files import input_findings
+from multicast_harness._internal.changes.change_check.inventory import Inventory
+from multicast_harness._internal.changes.change_check.line_diff import SettingChange, Unverified
+from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss
+from multicast_harness._internal.changes.change_check.matched_lags import MatchedLags, find_matched_lags
+from multicast_harness._internal.changes.change_check.needs_check import NeedOptions, check_needs
+from multicast_harness._internal.changes.change_check.network_assumptions import (
+    draft_in_vlan,
+    network_assumptions,
+)
+from multicast_harness._internal.changes.change_check.network_models import SimulatedNetwork
+from multicast_harness._internal.changes.change_check.networks import Networks
+from multicast_harness._internal.changes.change_check.pairing import pair_devices, with_current_cards
+from multicast_harness._internal.changes.change_check.rejections import (
+    Rejection,
+    cluster_rejections,
+    firewalld_rejections,
+)
+from multicast_harness._internal.changes.change_check.simulation_limits import (
+    are_fully_modelled,
+    find_obstacles,
+    has_real_workload,
+    why_inconclusive,
+)
+from multicast_harness._internal.changes.change_check.site import (
+    Deployment,
+    OtherLink,
+    current_site,
+    planned_site,
+    switch_pairs,
+)
+from multicast_harness._internal.changes.change_check.switches.change import is_setting
+from multicast_harness._internal.changes.change_check.switches.comparison import SwitchComparison
+from multicast_harness._internal.changes.change_check.switches.multicast_settings import is_multicast_change
+from multicast_harness._internal.changes.change_check.switches.platform_guess import (
+    without_platform_guesses,
+)
+from multicast_harness._internal.changes.change_check.unchecked_addresses import address_doubts
+from multicast_harness._internal.changes.change_check.unknown_switch import (
+    compare_on_unknown_switch,
+    flooding_assumptions,
+)
+from multicast_harness._internal.changes.change_check.unverified_lines import (
+    one_per_line,
+    responsible_places,
+    unverified_files,
+    unverified_settings,
+)
+from multicast_harness._internal.changes.needs.workload import unicast_transport
+from multicast_harness._internal.engine.batch.coordinator import Batch
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.ingest.draft.fencing import guess_fencing
+from multicast_harness._internal.ingest.draft.hosts.uplinks import is_host
+from multicast_harness._internal.ingest.draft.model import Draft
+from multicast_harness._internal.ingest.file_parser import InputFile
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.plan.fencing_assumptions import DERIVED
+from multicast_harness._internal.site.neighbours import discover_links
+from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+
+_MAX_SIMULATIONS = 20
+"""The limit on the partly reverted configurations that are simulated to find the responsible lines."""
+
+
+class ChangeCheck:
+    """Compares the configuration files from before and after a change.
+
+    ``vlan`` restricts the check to one VLAN. ``fencing`` names the cluster's fencing policy or is "none", and
+    is guessed by default. ``alternatives`` limits the combinations of unverified vendor defaults that are
+    simulated, and all networks share this limit. The methods may raise HarnessError.
+    """
+
+    def __init__(
+        self,
+        before: Site,
+        after: Site,
+        vlan: int | None = None,
+        fencing: str | None = None,
+        alternatives: int = 0,
+        needs: NeedOptions | None = None,
+    ) -> None:
+        self._before, self._after = before, after
+        old, new = before.files, after.files
+        self._old, self._new = old, new
+        self._vlan = vlan
+        self._alternatives = alternatives
+        self._pairing = without_platform_guesses(pair_devices(old, new))
+        self._switches = switch_pairs(self._pairing.devices)
+        self._hosts = [pair for pair in self._pairing.devices if not pair.old.platform.profile]
+        self._today = current_site(self._pairing.devices, before, new)
+        self._blame = Blame(old, new)
+        self._policy, self._policy_guess = guess_fencing(self._today.cluster, self._today.hosts)
+        if fencing is not None:
+            self._policy = "" if fencing == "none" else fencing
+            self._policy_guess = ()
+        self._clusters = [file.cluster for file in (*old, *new) if file.cluster is not None]
+        self._unicast_transport = unicast_transport(self._clusters)
+        self._options = needs or NeedOptions()
+        self.needs = check_needs(before, after, fencing, self._options) if vlan is None else None
+        if self.needs is not None:
+            self._today = replace(self._today, flooded_vlans=self.needs.old.setting.flooded_vlans)
+
+    def has_vlan(self, vlan: int) -> bool:
+        """Whether any switch mentions a VLAN, before or after the change."""
+        for pair in self._switches.values():
+            for device in (pair.old.device, pair.new.device):
+                if vlan in device.named or vlan in device.vlans:
+                    return True
+        return vlan == DEFAULT_VLAN
+
+    @cached_property
+    def networks(self) -> tuple[SimulatedNetwork, ...]:
+        """The networks that the configuration change affects and that must therefore be simulated."""
+        if not self._options.simulates_networks:
+            return ()
+        # On an invented network, only the hosts' firewalls and snooping settings can cause a real loss.
+        has_rules = any(old or new for old, new in self._pairing.firewalls)
+        if self._is_invented and not has_rules and not self._host_snooping_changes():
+            return ()
+
+        groups = [group for group in self._networks.changed_vlans if self._is_selected(group.vlans)]
+        simulations: list[SimulatedNetwork] = []
+        for network in (*self._cluster_networks(), *self._networks.others(groups)):
+            has_ipv6_cluster = network.is_cluster and self._is_ipv6_cluster
+            for simulation in network.simulations(has_ipv6_cluster=has_ipv6_cluster):
+                configured = replace(
+                    simulation,
+                    evaluates_connectivity=self._is_decisive(network),
+                    simulates_transition=self._options.checks_order,
+                    tolerates_restarts=self._options.tolerates_restarts,
+                )
+                simulations.append(configured)
+        return tuple(simulations)
+
+    def _cluster_networks(self) -> Iterator[SimulatedNetwork]:
+        """Yield the changed networks of the corosync links."""
+        if self._skips_links:
+            return
+        if self._is_selected([self._inventory.cluster_vlan]) and self._networks.cluster is not None:
+            yield self._networks.cluster
+        for link in self._other_links.values():
+            if link.cluster is not None and self._is_selected(link.cluster.vlans):
+                yield link.cluster
+
+    def _is_selected(self, vlans: Sequence[int]) -> bool:
+        return self._vlan is None or self._vlan in vlans
+
+    @property
+    def _skips_links(self) -> bool:
+        return self.needs is not None and self.needs.replaces_link_simulations
+
+    @property
+    def _is_ipv6_cluster(self) -> bool:
+        """Whether the cluster sends its messages to an IPv6 multicast group."""
+        config = self._today.cluster
+        if config is None:
+            return False
+        return config.transport.needs_multicast and isinstance(config.group, IPv6Address)
+
+    @property
+    def _is_invented(self) -> bool:
+        """Whether the input contains only hosts. A simulation can then show loss, but approves no line."""
+        return not (self._switches or self._today.cluster)
+
+    def _is_decisive(self, network: SimulatedNetwork) -> bool:
+        """Return whether the simulation of a network, rather than reachability, decides on connectivity."""
+        if network.is_cluster and self._inventory.is_cabling_known:
+            return True
+        is_covered_by_reachability = self._switch_comparison.changed_vlans.issuperset(network.vlans)
+        return not is_covered_by_reachability
+
+    def run(self, campaign: Batch, on_progress: Callable[[int, str], None]) -> CheckResult:
+        """Simulate the networks that a configuration change affects, and classify every changed line.
+
+        ``on_progress`` is called with the number of networks finished so far and a description of the current
+        step.
+        """
+        comparisons, inconclusive = self._compare_networks(campaign, on_progress)
+        # Simulating corosync adds nothing if its network already loses traffic.
+        cluster_loses_traffic = any(result.worse and result.network.is_cluster for result in comparisons)
+        cluster = None if cluster_loses_traffic else self._check_cluster(campaign)
+
+        findings = self._findings(comparisons, cluster)
+        unverified = [finding for finding in findings if isinstance(finding, Unverified)]
+        losses = [finding for finding in findings if isinstance(finding, ConnectivityLoss)]
+
+        assumptions = self._assumptions_among(findings, comparisons)
+        vendor_defaults, remarks_on_defaults = self._vary_vendor_defaults(comparisons, campaign, on_progress)
+        assumptions += vendor_defaults
+        assumptions += network_assumptions(
+            self.networks, cluster, self._topologies(), has_cluster_config=self._today.cluster is not None
+        )
+
+        rejections = tuple(self._rejections())
+        responsible = responsible_places(comparisons, cluster, rejections, self._new)
+        return CheckResult(
+            comparisons=tuple(comparisons),
+            rejections=rejections,
+            unverified=one_per_line(unverified + inconclusive, excluded=responsible),
+            assumptions=tuple(dict.fromkeys(assumptions)),
+            skipped_vlans=self._skipped_vlans(),
+            notes=tuple(self._notes(remarks_on_defaults)),
+            needs=None if self.needs is None else self.needs.comparison,
+            losses=tuple(losses),
+            cluster=cluster if cluster is not None and cluster.has_results else None,
+        )
+
+    def _assumptions_among(
+        self, findings: Sequence[Finding], comparisons: Sequence[NetworkComparison]
+    ) -> list[Assumption]:
+        """Return the assumptions among the findings that are worth reporting, given the simulations."""
+        assumptions = [finding for finding in findings if isinstance(finding, Assumption)]
+        assumptions = summarise_recorded_faults(assumptions, self._before, self._after)
+        if any(comparison.worse for comparison in comparisons):  # This assumption limits only a pass.
+            return [entry for entry in assumptions if entry.code is not AssumptionCode.CLUSTER_TRAFFIC_ONLY]
+        return assumptions
+
+    def _vary_vendor_defaults(
+        self, comparisons: Sequence[NetworkComparison], batch: Batch, on_progress: Callable[[int, str], None]
+    ) -> tuple[list[Assumption], list[str]]:
+        """Simulate other vendor defaults. Return the assumed defaults, and the remarks on their effect."""
+        limit_per_network = math.ceil(self._alternatives / max(len(comparisons), 1))
+        assumptions: list[Assumption] = []
+        remarks: list[str] = []
+        for done, comparison in enumerate(comparisons):
+            on_progress(done, "alternatives of the vendor defaults")
+            traffic = self._cluster_traffic(comparison.network)
+            sensitivity = comparison.sensitivity(limit_per_network, batch, traffic)
+            assumptions += sensitivity.revise(comparison.defaults(can_fence=traffic is not None))
+            remarks += [f"For VLAN {comparison.network.vlans[0]}, {text}." for text in sensitivity.remarks]
+        return assumptions, remarks
+
+    def _notes(self, remarks_on_defaults: Sequence[str]) -> Iterator[str]:
+        yield from ignored_change_notes(self._pairing.devices, (*self._old, *self._new))
+        yield from self._switch_comparison.notes()
+        yield from remarks_on_defaults
+        if self._unicast_transport and self._networks.cluster:
+            yield f"The cluster uses {self._unicast_transport}, so its nodes do not need multicast."
+        if self.needs is not None:
+            yield from self.needs.cabling_notes()
+        if self.needs is not None and self._options.checks_order:
+            yield from self.needs.order_notes()
+
+    def _compare_networks(
+        self, campaign: Batch, on_progress: Callable[[int, str], None]
+    ) -> tuple[list[NetworkComparison], list[Unverified]]:
+        """Simulate each network. Also return the changes that the simulations fail to verify."""
+        comparisons, unverified = [], []
+        for done, network in enumerate(self.networks):
+            vlan_label = f"VLAN {network.vlans[0]}"
+            announce_step = partial(_announce, on_progress, done, vlan_label)
+            try:
+                comparison = self._compare(network, campaign, announce_step)
+            except ScenarioError as error:
+                reason = f"{vlan_label} cannot be simulated: {error.problems[0].message}"
+                findings = self._report_unverified(reason)
+                unverified += [replace(finding, is_model_limit=network.is_cluster) for finding in findings]
+                continue
+            comparisons.append(comparison)
+            unverified += self._doubts(comparison, network)
+        return comparisons, unverified
+
+    def _doubts(self, comparison: NetworkComparison, network: SimulatedNetwork) -> Iterator[Unverified]:
+        """Yield the changes that the simulation of a network fails to verify."""
+        if comparison.snooping_risk:
+            yield from self._report_unverified(comparison.snooping_risk, needs_input=True)
+        if not self._simulated_lines or comparison.worse:
+            return
+        doubt = why_inconclusive(
+            comparison, self._simulated_lines, self._inventory, shares_queriers=self._networks.shares_queriers
+        )
+        if doubt:
+            reason = f"VLAN {network.vlans[0]} {doubt}"
+            yield from self._report_unverified(reason, needs_input=bool(network.guessed_link))
+
+    def _findings(
+        self, comparisons: Sequence[NetworkComparison], cluster: ClusterComparison | None
+    ) -> list[Finding]:
+        """Collect the findings of all stages, and revise them with the needs of the cluster."""
+        findings: list[Finding] = list(input_findings(self._before, self._after))
+        findings += self._pairing.findings
+        findings += self._unverified_lines(comparisons, cluster)
+        findings += self._cluster_findings(comparisons, cluster)
+        findings += self._obstructed_changes()
+        findings += flooding_assumptions(comparisons, self._planned.hosts)
+        findings += [stale.finding for stale in self._stale_versions if not stale.is_refused]
+        sites = self._before, self._after
+        if self.needs is None:
+            return [*findings, *address_doubts(sites, self._hosts, self._vlan)]
+        return revise_with_needs(findings, self.needs, sites, self._hosts, self._options)
+
+    def _check_cluster(self, campaign: Batch) -> ClusterComparison | None:
+        """Simulate corosync before and after the change, and find the lines that cause a regression."""
+        if self._today.cluster is None:
+            return None
+
+        def blame(is_repaired: IsRepaired) -> tuple[Culprit, ...]:
+            return self._blame.find(
+                is_repaired=lambda files: is_repaired(self._site_with(files)),
+                is_involved=lambda _file: True,
+                max_trials=_MAX_SIMULATIONS,
+            )
+
+        return ClusterCheck(
+            today=self._today,
+            planned=self._planned,
+            vlan=self._inventory.cluster.vlan,
+            policy=self._policy,
+            batch=campaign,
+            blame=blame,
+            compares_links=not self._skips_links,
+        ).run()
+
+    def _cluster_findings(
+        self, comparisons: Sequence[NetworkComparison], cluster: ClusterComparison | None
+    ) -> Iterator[Unverified | Assumption]:
+        """Yield the fencing outcomes that are uncertain, and the assumptions of all fencing outcomes."""
+        source = self._cluster_file
+        if cluster is not None and cluster.error:
+            yield Unverified(file=source, reason=cluster.error)
+        risks = [comparison.fencing for comparison in comparisons if comparison.fencing is not None]
+        for risk in risks:
+            if risk.state in {FencingState.POSSIBLE, FencingState.UNDECIDED}:
+                yield from self._report_unverified(f"while the change is applied, {risk.text}")
+        has_cluster_results = cluster is not None and cluster.has_results
+        if self._policy and (risks or has_cluster_results):
+            yield from self._policy_guess
+            yield AssumptionCode.FENCING_TIMERS.assumption(file=source, reason=DERIVED)
+
+    @property
+    def _cluster_file(self) -> str:
+        """The path of the new cluster configuration, or an empty string."""
+        return next((str(file.path) for file in self._new if file.cluster is not None), "")
+
+    def _compare(
+        self, network: SimulatedNetwork, campaign: Batch, on_progress: Callable[[str], None]
+    ) -> NetworkComparison:
+        """Simulate a network before and after a configuration change.
+
+        If the change causes a regression, also find the responsible configuration lines.
+        """
+        simulate = compare if self._switches else compare_on_unknown_switch
+        comparison = simulate(network, campaign, on_progress, self._cluster_traffic(network))
+        if not comparison.worse:
+            return comparison
+        return replace(comparison, responsible=self._responsible_lines(comparison, campaign, on_progress))
+
+    def _responsible_lines(
+        self, comparison: NetworkComparison, campaign: Batch, on_progress: Callable[[str], None]
+    ) -> tuple[Culprit, ...]:
+        """Return the changed lines whose reversal removes the regression in a simulated network."""
+        network = comparison.network
+        switch_files: set[str] = set()
+        for switch in network.today.draft.switches:
+            if pair := self._switches.get(switch.name):
+                switch_files.update((pair.old.ledger.source, pair.new.ledger.source))
+
+        def is_involved(file: InputFile) -> bool:
+            return not file.is_switch or str(file.path) in switch_files
+
+        def is_repaired(files: Sequence[InputFile]) -> bool:
+            on_progress("search for the responsible lines")
+            site = self._site_with(files)
+            if network.link is None:
+                model = self._networks.remodel(network, site)
+            else:
+                site_on_link = site.on_link(network.link, self._today)
+                model = self._other_links[network.link].remodel(network, site_on_link)
+            return comparison.is_repaired_by(model, campaign)
+
+        return self._blame.find(is_repaired, is_involved, _MAX_SIMULATIONS)
+
+    def _cluster_traffic(self, network: SimulatedNetwork) -> dict[str, object] | None:
+        """Return a corosync traffic entry to test whether packet loss during the rollout causes fencing."""
+        config = self._today.cluster
+        if not network.is_cluster or config is None or not self._policy:
+            return None
+        if network.is_ipv6 != self._is_ipv6_cluster:
+            return None
+        return {
+            "corosync": "all",
+            "group": network.today.workload.group,
+            "token": f"{round(config.token_s * 1000)}ms",
+            "fencing": self._policy,
+        }
+
+    def _rejections(self) -> Iterator[Rejection]:
+        if self._today.cluster:
+            yield from cluster_rejections(self._before, self._after, self._stale_versions, self._blame)
+        yield from firewalld_rejections(self._before, self._after)
+
+    @cached_property
+    def _stale_versions(self) -> tuple[StaleVersion, ...]:
+        return tuple(stale_versions(self._old, self._new))
+
+    # --- the networks ---------------------------------------------------------------------------------------
+
+    @cached_property
+    def _inventory(self) -> Inventory:
+        site = self._today
+        cluster_draft = site.draft(None)
+        is_cluster_vlan_known = bool(cluster_draft.cluster) and not cluster_draft.is_vlan_guessed
+        if self._vlan is not None and not is_cluster_vlan_known:
+            cluster_draft = draft_in_vlan(site, self._vlan, detected=cluster_draft, source=self._cluster_file)
+        addresses = {node.name: node.address for node in cluster_draft.nodes}
+        return Inventory(
+            switches=site.switches,
+            hosts=site.hosts,
+            cables=discover_links(site.devices, site.evidence.neighbours, addresses),
+            cluster=cluster_draft,
+            cluster_uses_multicast=not self._unicast_transport,
+            only_vlan=self._vlan,
+        )
+
+    @cached_property
+    def _planned(self) -> Deployment:
+        return self._site_with(self._new)
+
+    def _site_with(self, files: Sequence[InputFile]) -> Deployment:
+        pairing = self._pairing
+        if files is not self._new:  # Some lines have been reverted.
+            pairing = without_platform_guesses(pair_devices(self._old, files))
+        links = (link.ends for link in self._inventory.cluster.links)
+        site = planned_site(pairing.devices, self._old, files, links, self._after)
+        return replace(site, flooded_vlans=self._today.flooded_vlans)
+
+    @cached_property
+    def _networks(self) -> Networks:
+        link_ports: set[tuple[str, str]] = set()
+        for link in self._other_links.values():
+            link_ports.update(link.direct_node_ports)
+        # The simulation shows whether the cluster's health relies on the unknown switch not snooping.
+        uses_multicast = self.needs is not None and self.needs.uses_multicast
+        includes_unchanged = self._options.require_healthy and not self._switches and uses_multicast
+        return Networks(
+            self._inventory,
+            self._today,
+            self._planned,
+            link_ports=link_ports,
+            link_vlans={link.cluster_vlan for link in self._other_links.values()},
+            includes_unchanged=includes_unchanged,
+        )
+
+    @cached_property
+    def _other_links(self) -> dict[OtherLink, Networks]:
+        """The networks of the cluster's additional links. Each link is checked in isolation."""
+        first_link = self._inventory.cluster
+        networks = {}
+        for position, number in enumerate(first_link.cluster_links[1:], 1):
+            link = OtherLink(number=number, position=position, first_vlan=first_link.vlan)
+            today = self._today.on_link(link, self._today)
+            planned = self._planned.on_link(link, self._today)
+            inventory = replace(self._inventory, cluster=today.draft(None))
+            networks[link] = Networks(inventory, today, planned)
+        return networks
+
+    def _skipped_vlans(self) -> tuple[int, ...]:
+        """Return the changed VLANs other than the selected VLAN."""
+        if self._vlan is None:
+            return ()
+        changed = set(self._switch_comparison.affected_vlans)
+        for group in self._networks.changed_vlans:
+            changed.update(group.vlans)
+        for link in (self._networks, *self._other_links.values()):
+            if link.cluster is not None:
+                changed.update(link.cluster.vlans)
+        return tuple(sorted(changed - {self._vlan}))
+
+    def _topologies(self) -> list[Draft]:
+        """Return the drafts of all corosync links before the change, if the result depends on them."""
+        # A guess about the topology also matters if it is the reason why no network is simulated.
+        if not self.networks and not self._has_changed_device():
+            return []
+        other_links = [link.today_cluster for link in self._other_links.values()]
+        return [self._inventory.cluster, *other_links]
+
+    def _has_changed_device(self) -> bool:
+        """Return whether a setting changes in any file other than the cluster configuration."""
+        for pair in self._pairing.devices:
+            if pair.old.device.cluster is None and any(is_setting(change) for change in pair.changes):
+                return True
+        return False
+
+    # --- the lines ------------------------------------------------------------------------------------------
+
+    @cached_property
+    def _switch_comparison(self) -> SwitchComparison:
+        return SwitchComparison(
+            self._switches,
+            self._planned,
+            self._inventory,
+            self._networks.planned_cluster,
+            self._matched_lags.members,
+        )
+
+    @cached_property
+    def _matched_lags(self) -> MatchedLags:
+        return MatchedLags() if self.needs is None else find_matched_lags(self.needs.new)
+
+    def _unverified_lines(
+        self, comparisons: Sequence[NetworkComparison], cluster: ClusterComparison | None
+    ) -> Iterator[Unverified | Assumption | ConnectivityLoss]:
+        inventory = self._inventory
+        has_workload = has_real_workload(comparisons, inventory)
+        yield from self._switch_comparison.findings(has_workload=has_workload)
+        yield from self._switch_comparison.new_switch_findings(self._pairing.new_switches)
+        sites = self._before, self._after
+        yield from host_findings(
+            self._pairing.devices,
+            sites,
+            inventory,
+            has_workload=has_workload,
+            cluster=cluster,
+            matched_bonds=self._matched_lags.bonds,
+        )
+        nodes = inventory.node_addresses if self._today.cluster else None
+        hosts = self._pairing.host_versions()
+        for old_rules, new_rules in with_current_cards(self._pairing, self._before):
+            files = {rules.source for rules in new_rules}
+            is_simulated = has_workload and are_fully_modelled(files, self._networks.planned_cluster)
+            yield from firewall_findings(
+                old_rules, new_rules, nodes, is_simulated=is_simulated, clusters=self._clusters, hosts=hosts
+            )
+
+    @cached_property
+    def _simulated_lines(self) -> tuple[SettingChange, ...]:
+        """The changed multicast settings that the simulation evaluates.
+
+        These changes are accepted only if the simulation is conclusive.
+        """
+        changes: list[SettingChange] = []
+        for pair in self._switches.values():
+            changes += filter(is_multicast_change, pair.changes)
+        if not self._is_invented:
+            changes += self._host_snooping_changes()
+        return tuple(changes)
+
+    def _host_snooping_changes(self) -> list[SettingChange]:
+        changes: list[SettingChange] = []
+        for pair in self._hosts:
+            changes += filter(cluster_lines.is_snooping_change, pair.changes)
+        return changes
+
+    def _report_unverified(self, reason: str, *, needs_input: bool = False) -> list[Unverified]:
+        """Report the changed multicast settings as unverified.
+
+        If no multicast setting has changed, report the changed files instead.
+        """
+        if self._simulated_lines:
+            return unverified_settings(self._simulated_lines, reason, needs_input=needs_input)
+        return unverified_files(self._old, self._new, reason, needs_input=needs_input)
+
+    def _obstructed_changes(self) -> list[Unverified]:
+        """Report the changed multicast settings as unverified if an unmodelled feature could affect them."""
+        host_files = {pair.new.ledger.source for pair in self._hosts if is_host(pair.new)}
+        cluster, is_unicast = self._networks.planned_cluster, bool(self._unicast_transport)
+        obstacles = find_obstacles(self.networks, cluster, host_files, is_unicast=is_unicast)
+        if not obstacles or not self._simulated_lines:
+            return []
+        reason = f"the effect of this change depends on {obstacles[0]}"
+        needs_input = any(entry.has_topic(AssumptionTopic.MULTICAST_CONTROL) for entry in obstacles)
+        return self._report_unverified(reason, needs_input=needs_input)
+
+
+def _announce(on_progress: Callable[[int, str], None], done: int, where: str, step: str) -> None:
+    on_progress(done, f"{where}, {step}")

@@ -1,0 +1,191 @@
+"""Find the switch ports behind the network cards of a host whose configuration is in the input."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection
+from functools import cached_property
+
+from multicast_harness._internal.changes.change_check.inventory import Inventory
+from multicast_harness._internal.changes.change_check.switches.fabric import AttachedPort, End
+from multicast_harness._internal.changes.change_check.switches.spanning_tree import statements
+from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.draft.hosts.uplinks import possible_host_names
+from multicast_harness._internal.ingest.draft.port_usage import KNOWN_MODES
+from multicast_harness._internal.ingest.draft.switches.spanning_tree import blocking_time_s
+from multicast_harness._internal.site.cabling import Candidate
+from multicast_harness._internal.site.descriptions import INTERFACE, Certainty
+from multicast_harness._internal.site.port_index import member_vlans
+from multicast_harness._internal.site.port_trees import port_tree
+
+_OTHER_VLANS = re.compile(r"vlan|dot1q|qinq|encapsulation|service instance|[gm]vrp", re.IGNORECASE)
+"""Matches the unstored statements with which a port may carry VLANs that are not in its VLAN list."""
+
+
+class HostPorts:
+    """The switch ports that descriptions and neighbour tables assign to a host before a change."""
+
+    def __init__(self, host: Configuration, inventory: Inventory) -> None:
+        self._host, self._inventory = host, inventory
+
+    @cached_property
+    def _candidates(self) -> list[Candidate]:
+        """The switch ports that may lead to the host, according to the first of its possible names."""
+        names = possible_host_names(self._host)
+        if not names:
+            return []
+        return self._inventory.cabling.candidates(names[:1])
+
+    @cached_property
+    def _cards(self) -> set[str]:
+        """The network cards that have an address or carry another interface."""
+        interfaces = self._host.device.network.interfaces
+        parents = {interface.parent for interface in interfaces.values()}
+        cards = set()
+        for name, interface in interfaces.items():
+            is_card = not interface.kind  # Only a virtual interface has a kind.
+            is_used = interface.master or interface.addresses or name in parents
+            if is_card and is_used:
+                cards.add(name)
+        return cards - {"lo"}
+
+    @cached_property
+    def carried_vlans(self) -> dict[str, frozenset[int]]:
+        """Maps each card whose switch port is known to the VLANs that this port may carry."""
+        carried = {}
+        for card in self._cards:
+            ports = self._ports(card)
+            if not ports or not all(self._has_known_vlans(port) for port in ports):
+                continue
+            vlans: set[int] = set()
+            for port in ports:
+                vlans |= self._vlans(port)
+            carried[card] = frozenset(vlans)
+        return carried
+
+    @cached_property
+    def disabled_cards(self) -> set[str]:
+        """The cards that may be connected to a switch port that is shut down."""
+        disabled = set()
+        for card in self._cards:
+            if any(port.is_down for port in self._ports(card)):
+                disabled.add(card)
+        return disabled
+
+    @cached_property
+    def port_delays_s(self) -> dict[str, float]:
+        """Maps each card whose switch port is known to the time for which that port blocks after link-up."""
+        index = self._inventory.index
+        delays_s: dict[str, float] = {}
+        for card in self._cards:
+            for candidate in self._ports(card):
+                switch, name = candidate.group
+                if not name:
+                    continue
+                port = index.group(switch, name)
+                vlans = member_vlans(port) & self._inventory.active_vlans
+                tree = port_tree(index.devices[switch], port, vlans)
+                # If the card may be on several ports, the slowest port counts.
+                delays_s[card] = max(delays_s.get(card, 0.0), blocking_time_s(tree))
+        return delays_s
+
+    def may_lack(self, lags: Collection[End], remaining: Collection[End], total: int) -> bool:
+        """Return whether the host's bond may use none of the ``remaining`` members of a switch's LAG.
+
+        ``lags`` holds the LAG or both legs of the MLAG, which had ``total`` members before the change.
+        """
+        ports = [port for port in self._candidates if port.group in lags]
+        if not ports:
+            return False
+        all_bonds = list(self._host.device.lags.values())
+        named_bonds = [bond for bond in all_bonds if _any_names(ports, [bond.name, *bond.members])]
+        remaining_ports = [port for port in ports if (port.switch, port.name) in remaining]
+        # If the descriptions name no bond, any bond of the host may be on the LAG.
+        for bond in named_bonds or all_bonds:
+            is_confirmed = _any_names(remaining_ports, bond.members)
+            fits_on_lost_members = len(bond.members) <= total - len(remaining)
+            if fits_on_lost_members and not is_confirmed:
+                return True
+        return False
+
+    def _ports(self, card: str) -> list[Candidate]:
+        """Return the ports of which one leads to a card, or an empty list if it may use another port."""
+        card_ports = self._ports_naming(card)
+        if card_ports:
+            return card_ports
+
+        master = self._host.device.network.interfaces[card].master
+        bond = self._host.device.lags.get(master)
+        if bond is not None:
+            # Ports that name the card's bond must form a LAG, or be numerous enough for all its members.
+            bond_ports = self._ports_naming(bond.name)
+            forms_lag = any(port.lag for port in bond_ports)
+            if forms_lag or self._count_links(bond_ports) >= len(bond.members):
+                return bond_ports
+
+        # Ports that name only the host must be numerous enough for all cards without a port.
+        host_ports = self._ports_naming_only_host()
+        unplaced_cards = [name for name in self._cards if not self._ports_naming(name)]
+        if self._count_links(host_ports) < len(unplaced_cards):
+            return []
+        return host_ports
+
+    def _ports_naming_only_host(self) -> list[Candidate]:
+        ports = []
+        for port in self._candidates:
+            names_interface = INTERFACE.search(port.text) or port.names_any(self._cards)
+            if not names_interface:
+                ports.append(port)
+        return ports
+
+    def _ports_naming(self, interface: str) -> list[Candidate]:
+        return [port for port in self._candidates if port.names_any([interface])]
+
+    def _count_links(self, ports: Collection[Candidate]) -> int:
+        """Count the cables that end on some ports. A LAG has one cable for each member."""
+        links: set[End] = set()
+        for port in ports:
+            names = port.lag.members if port.lag is not None else [port.name]
+            links.update((port.switch, name) for name in names)
+        return len(links)
+
+    def _has_known_vlans(self, candidate: Candidate) -> bool:
+        """Return whether a port reliably leads to the host, and carries only its configured VLANs."""
+        switch, name = candidate.group
+        if not name or candidate.certainty <= Certainty.DOUBTFUL:
+            return False
+        configuration, index = self._inventory.switches[switch], self._inventory.index
+        if _may_carry_unlisted_vlans(configuration, name):
+            return False
+        # A port without any VLAN setting may belong to a switch that ignores VLAN tags.
+        port = index.parsed(switch, name)
+        is_configured = bool(port.vlan or port.allowed) or port.mode == "trunk"
+        if not is_configured or port.mode not in KNOWN_MODES:
+            return False
+        port_with_defaults = index.port(switch, name)
+        return port_with_defaults.mode != "routed"
+
+    def _vlans(self, candidate: Candidate) -> frozenset[int]:
+        switch, name = candidate.group
+        device = self._inventory.switches[switch].device
+        listed = AttachedPort(switch, self._inventory.index.port(switch, name)).vlans
+        return frozenset(vlan for vlan in listed if device.has_vlan(vlan) is not False)
+
+
+def _may_carry_unlisted_vlans(switch: Configuration, port: str) -> bool:
+    """Return whether a layer 3 interface, a VLAN interface or an unstored statement adds VLANs to a port."""
+    for routed in switch.device.routed.values():
+        if port in {routed.name, routed.parent}:
+            return True
+    for vlan_interface in switch.device.vlan_ifs.values():
+        if vlan_interface.over == port:
+            return True
+    for clause, subjects in statements(switch):
+        if port in subjects and _OTHER_VLANS.search(clause.text):
+            return True
+    return False
+
+
+def _any_names(ports: Collection[Candidate], interfaces: Collection[str]) -> bool:
+    """Return whether the description or the neighbour of any port names one of a host's interfaces."""
+    return any(port.names_any(interfaces) for port in ports)

@@ -1,0 +1,150 @@
+"""Compare two versions of the rules that a firewall front end compiles, and name the responsible lines."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+
+from multicast_harness._internal.changes.change_check.blame import Culprit
+from multicast_harness._internal.changes.change_check.hosts.firewall_lines import firewall_findings
+from multicast_harness._internal.changes.change_check.hosts.proxmox_inputs import (
+    Finding,
+    culprit_at,
+    unverified_at,
+)
+from multicast_harness._internal.changes.change_check.line_diff import Unverified
+from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss
+from multicast_harness._internal.ingest.configs.linux.compiled_rules import (
+    FILTER_TABLE,
+    TOOLS,
+    CompiledFirewall,
+)
+from multicast_harness._internal.ingest.configs.linux.proxmox.files import SourceLine
+from multicast_harness._internal.ingest.draft.evidence import HostRules
+
+
+def unverified_change(culprit: Culprit, reason: str) -> Unverified:
+    """Return a line as unverified. A line that both versions have counts as moved."""
+    return unverified_at(replace(culprit, change=culprit.change.replace("changed", "moved")), reason)
+
+
+def responsible_line(
+    origins: Sequence[SourceLine], side: str, old: CompiledFirewall, new: CompiledFirewall
+) -> Culprit:
+    """Return the line behind a rule or setting that is "added" to ``new`` or "removed" from ``old``."""
+    other_version = new if side == "removed" else old
+    if line := other_version.first_missing(origins):
+        return culprit_at(line, side)
+    # Another line has changed the rule or its position, as an alias can for a default rule.
+    if line := old.first_missing(new.lines):
+        return culprit_at(line, "added")
+    if line := new.first_missing(old.lines):
+        return culprit_at(line, "removed")
+    # Both versions have the same lines, so their order has changed.
+    candidates = [*origins, *new.lines]
+    if candidates:
+        return culprit_at(candidates[0], "changed")
+    return Culprit(file="", line=0, change="changed")
+
+
+def changed_rules(
+    name: str,
+    old: CompiledFirewall,
+    new: CompiledFirewall,
+    nodes: Sequence[str] | None,
+    *,
+    is_simulated: bool,
+) -> Iterator[Finding]:
+    """Compare the compiled rules like those of any other firewall, and name the lines behind them."""
+    if not new.is_enabled:
+        return
+    yield from _changed_settings(old, new)
+    reported = _ReportedLines()
+    for ip_version in TOOLS:
+        # Each listing is named after its kind of change, so that a finding shows which version it refers to.
+        before = _listing(old, host=name, source="removed", version=ip_version)
+        after = _listing(new, host=name, source="added", version=ip_version)
+        if before.lines == after.lines:
+            continue
+        reported.start_ip_version()
+        for finding in firewall_findings([before], [after], nodes, is_simulated=is_simulated):
+            source_lines = _source_lines(finding, ip_version, old, new)
+            culprits = reported.add_new(finding, source_lines)
+            if culprits:
+                yield _relocated(finding, culprits)
+
+
+class _ReportedLines:
+    """Tracks the reported lines of the user's files, because one line compiles into several rules."""
+
+    def __init__(self) -> None:
+        self._finding_types: dict[Culprit, set[type]] = {}
+        self._in_earlier_ip_version: set[Culprit] = set()
+
+    def start_ip_version(self) -> None:
+        self._in_earlier_ip_version = set(self._finding_types)
+
+    def add_new(self, finding: Finding, lines: Iterable[Culprit]) -> list[Culprit]:
+        """Record and return those lines of a finding that have no finding of the same type yet."""
+        new_lines = []
+        for line in lines:
+            # A line that was reported for IPv4 is reported again only if it causes a loss in IPv6 alone.
+            if line in self._in_earlier_ip_version and not isinstance(finding, ConnectivityLoss):
+                continue
+            finding_types = self._finding_types.setdefault(line, set())
+            if type(finding) not in finding_types:
+                finding_types.add(type(finding))
+                new_lines.append(line)
+        return new_lines
+
+
+def _changed_settings(old: CompiledFirewall, new: CompiledFirewall) -> Iterator[Unverified]:
+    """Yield the changed settings that are not compiled into rules. Lifting a restriction is harmless."""
+    for key, setting in (old.settings | new.settings).items():
+        if key in new.settings:
+            side = "added"
+            is_unchanged = key in old.settings and old.settings[key].value == setting.value
+            is_harmless = is_unchanged or (setting.is_standard and not old.is_enabled)
+        else:
+            side = "removed"
+            is_harmless = setting.only_restricts
+        if not is_harmless:
+            culprit = responsible_line(setting.origins, side, old, new)
+            yield unverified_change(culprit, f"the effect of {key} is not evaluated")
+
+
+def _source_lines(
+    finding: Finding, version: int, old: CompiledFirewall, new: CompiledFirewall
+) -> Iterator[Culprit]:
+    """Yield the line of the user's files behind each compiled rule that a finding cites."""
+    places = finding.responsible if isinstance(finding, ConnectivityLoss) else (finding,)
+    for place in places:
+        side = place.file  # ``changed_rules`` names each listing "removed" or "added".
+        firewall = old if side == "removed" else new
+        # The line number is 0 for the parts of a listing that are not rules.
+        origins = firewall.rules[version][place.line - 1].origins if place.line else ()
+        yield responsible_line(origins, side, old, new)
+
+
+def _relocated(finding: Finding, culprits: Sequence[Culprit]) -> Finding:
+    """Return a finding that cites the given lines instead of compiled rules."""
+    if isinstance(finding, ConnectivityLoss):
+        return replace(finding, responsible=tuple(culprits))
+    first = culprits[0]
+    if isinstance(finding, Unverified):
+        return unverified_change(first, finding.reason)
+    return replace(finding, file=first.file, line=first.line, text=first.text)
+
+
+def _listing(firewall: CompiledFirewall, host: str, source: str, version: int) -> HostRules:
+    """Return the rules of one IP version. The line number of each rule is its position, from 1."""
+    rule_lines = [rule.text() for rule in firewall.rules[version]]
+    header_numbers = [0] * len(FILTER_TABLE)
+    rule_numbers = range(1, len(rule_lines) + 1)
+    return HostRules(
+        host=host,
+        tool=TOOLS[version],
+        source=source,
+        lines=(*FILTER_TABLE, *rule_lines, "COMMIT"),
+        numbers=(*header_numbers, *rule_numbers, 0),
+    )

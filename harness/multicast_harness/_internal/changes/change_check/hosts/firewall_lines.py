@@ -1,0 +1,465 @@
+"""Compare two versions of a host's firewall, and report the changed lines that drop more packets."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Hashable, Iterable, Iterator, Sequence
+from dataclasses import replace
+from functools import cached_property
+from ipaddress import ip_address
+from pathlib import PurePath
+from typing import NamedTuple
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.changes.change_check.blame import Culprit
+from multicast_harness._internal.changes.change_check.hosts.corosync_ports import non_member_traffic
+from multicast_harness._internal.changes.change_check.line_diff import CLUSTER_ONLY, Unverified
+from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss
+from multicast_harness._internal.changes.change_check.switches.service_ports import (
+    CLIENT_PORTS,
+    CLUSTER_TCP_PORTS,
+    CLUSTER_UDP_PORTS,
+)
+from multicast_harness._internal.ingest.draft.evidence import HostRules
+from multicast_harness._internal.ingest.draft.firewall.rule_texts import UNSUPPORTED_RULE, listing_of
+from multicast_harness._internal.ingest.draft.progress import quote
+from multicast_harness._internal.net.protocols.firewall.conditions import (
+    AnyOf,
+    Condition,
+    Field,
+    NameCondition,
+    RangeCondition,
+    exactly,
+)
+from multicast_harness._internal.net.protocols.firewall.difference import (
+    DroppedTraffic,
+    TableDifference,
+    compare_tables,
+)
+from multicast_harness._internal.net.protocols.firewall.packet import IGMP, TCP, UDP
+from multicast_harness._internal.net.protocols.firewall.packet_sets import TooComplexError
+from multicast_harness._internal.net.protocols.firewall.pasted import ParsedRules, parse_rules
+from multicast_harness._internal.net.protocols.firewall.rules import (
+    Chain,
+    Effect,
+    FirewallRule,
+    UnsupportedRuleError,
+)
+from multicast_harness._internal.site.cluster import ClusterConfig
+from multicast_harness._internal.site.devices import Device
+from multicast_harness._internal.site.firewall import IP_TOOLS, ListedRule, Table
+
+_Finding = ConnectivityLoss | Unverified | Assumption
+_LineKey = tuple[Hashable, str, str]
+"""The table of a line, its text, and the text of the rule that starts on it."""
+_LOGIN_PORTS = (22, 8006)
+_NOT_CHECKED = "TCP services are not checked"
+_OUTBOUND = (
+    "the firewall drops outgoing or forwarded TCP connections, which fencing, storage or guests may need"
+)
+_UNKNOWN_EFFECT = "the rule may affect traffic that is not simulated"
+
+
+class _RuleChange(NamedTuple):
+    """A line that is "added", "removed" or "moved". ``number`` is its position in its ruleset, from 1."""
+
+    kind: str
+    number: int
+
+
+class _Exemptions(NamedTuple):
+    """The traffic that a firewall may start to drop, as ``compare_tables`` takes it."""
+
+    rules: Sequence[FirewallRule]
+    unused_input: dict[int, FirewallRule]
+
+
+class _RulesetVersion:
+    """One version of the tables that one tool manages on a host."""
+
+    def __init__(self, listings: Sequence[HostRules]) -> None:
+        self._listings = listings
+        self.lines: list[tuple[Table, ListedRule]] = []
+        for rules in listings:
+            for table in listing_of(rules).tables:
+                self.lines += [(table, rule) for rule in table.rules]
+        self.texts = [rule.text.removeprefix(UNSUPPORTED_RULE).strip() for _, rule in self.lines]
+        self.obstacle = self._obstacle()
+        """The reason why the tables cannot be compared, if any."""
+        self.parsed = ParsedRules(tables={}, problems=[])
+        try:
+            if listings and not self.obstacle:
+                self.parsed = parse_rules(listings[0].tool, self.texts)
+        except UnsupportedRuleError as error:
+            self.obstacle = str(error)
+
+    def _obstacle(self) -> str:
+        """Return the reason why the listings cannot be parsed as one rule set, or an empty string."""
+        seen: set[Hashable] = set()
+        for rules in self._listings:
+            if rules.tool not in IP_TOOLS:
+                return f"the rules of {rules.tool} are not evaluated"
+            tables = listing_of(rules).tables
+            if not all(table.is_complete for table in tables):
+                return "a table is truncated"
+            # An nft script may extend a table, but a second listing would hide the changes in the first.
+            if rules.tool == "nft":
+                keys = list({table.key for table in tables if _has_base_chain(table)})
+            else:
+                keys = [table.key for table in tables]
+            for key in keys:
+                if key in seen:
+                    return "a table is listed more than once"
+                seen.add(key)
+        return ""
+
+    @cached_property
+    def rules(self) -> dict[int, tuple[Chain, FirewallRule]]:
+        """The last rule that starts on each line, with its chain."""
+        by_line = {}
+        for table in self.parsed.tables.values():
+            for chain in table.values():
+                for rule in chain.rules:
+                    by_line[rule.line] = chain, rule
+        return by_line
+
+    def keys(self) -> list[_LineKey]:
+        """Return the table, the text and the rule of each line. Equal texts in two chains are distinct."""
+        # The key of a table is computed once, because all of its lines share it.
+        table_keys: dict[int, Hashable] = {}
+        keys = []
+        for index, (table, _) in enumerate(self.lines):
+            if id(table) not in table_keys:
+                table_keys[id(table)] = table.key
+            keys.append((table_keys[id(table)], self.texts[index], self._rule_text(number=index + 1)))
+        return keys
+
+    def _rule_text(self, number: int) -> str:
+        """Return the text of the rule that starts on a line, or an empty string."""
+        if number not in self.rules:
+            return ""
+        _, rule = self.rules[number]
+        return rule.text
+
+    def place(self, number: int, change: str, reason: str) -> Unverified:
+        """Return a finding for a line."""
+        table, rule = self.lines[number - 1]
+        return Unverified(
+            file=table.source, line=rule.line, change=change, text=quote(rule.text), reason=reason
+        )
+
+
+def _has_base_chain(table: Table) -> bool:
+    return any(chain.hook for chain in table.chains.values())
+
+
+def firewall_findings(
+    old: Sequence[HostRules],
+    new: Sequence[HostRules],
+    nodes: Sequence[str] | None,
+    *,
+    is_simulated: bool,
+    clusters: Sequence[ClusterConfig] = (),
+    hosts: Sequence[Device] = (),
+) -> Iterator[_Finding]:
+    """Yield the changed lines of a firewall that drop more packets than before, or may do so.
+
+    Traffic of working connections that is certainly dropped is a loss. In a cluster, TCP traffic that
+    clusters do not use becomes an assumption instead, unless it loses its accept rule. So do UDP and IGMP if
+    ``is_simulated`` is true, which means that the firewall is simulated with the cluster's traffic. Such TCP
+    traffic is unverified if the host opens or forwards the connection, because the port can be any port.
+
+    ``nodes`` holds the addresses of the cluster's nodes, if all addresses are known. It is None if the input
+    has no cluster, in which case any TCP service may be the purpose of the host.
+    ``clusters`` holds all versions of the cluster configuration. Only their members need corosync's ports.
+    ``hosts`` holds all versions of the hosts, which show the interfaces of the rings.
+    """
+    if any(rules.tool == "ip6tables" for rules in (*old, *new)):
+        is_simulated = False  # The simulation of the cluster's traffic covers only IPv4.
+    culprits_by_example: dict[str, list[Culprit]] = {}
+    exemptions = _Exemptions(
+        _exemptions(nodes, is_simulated=is_simulated), non_member_traffic(clusters, hosts)
+    )
+    for place, traffic in _harmful_lines(old, new, exemptions):
+        if traffic is None:
+            yield place
+        elif traffic.exemption is not None:
+            yield _exempted(place, traffic.exemption.text)
+        elif traffic.is_ordinary:
+            culprits_by_example.setdefault(traffic.example, []).append(_culprit(place))
+        else:
+            yield replace(place, reason=traffic.reason)
+
+    for example, culprits in culprits_by_example.items():
+        first_listing = new[0] if new else old[0]
+        host = first_listing.host or PurePath(first_listing.source).name
+        reason = f"the firewall of {host} no longer accepts {example}"
+        yield ConnectivityLoss(device=host, port="firewall", reason=reason, responsible=tuple(culprits))
+
+
+def _harmful_lines(
+    old: Sequence[HostRules], new: Sequence[HostRules], exemptions: _Exemptions
+) -> Iterator[tuple[Unverified, DroppedTraffic | None]]:
+    """Compare the rules of each tool. Yield each line that may be harmful, with its traffic if known."""
+    before, after = _by_tool(old), _by_tool(new)
+    # If the rules of a tool disappear, another tool may have taken them over.
+    is_migrated = any(tool_key not in after for tool_key in before)
+    for tool_key in before | after:
+        old_listings, new_listings = before.get(tool_key, []), after.get(tool_key, [])
+        old_lines = [rules.lines for rules in old_listings]
+        new_lines = [rules.lines for rules in new_listings]
+        if old_lines == new_lines:
+            continue
+        obstacle = ""
+        is_one_sided = not old_listings or not new_listings
+        if is_migrated and is_one_sided:
+            obstacle = "the new input does not list the same rules"
+        comparison = _RulesetComparison(_RulesetVersion(old_listings), _RulesetVersion(new_listings))
+        yield from comparison.findings(obstacle, exemptions)
+
+
+def _culprit(place: Unverified) -> Culprit:
+    """Return a line as the cause of a loss. A moved line counts as changed."""
+    change = "changed" if place.change == "moved" else place.change
+    return Culprit(file=place.file, line=place.line, change=change, text=place.text)
+
+
+def _exempted(place: Unverified, reason: str) -> Unverified | Assumption:
+    """Return the finding for a line that drops only traffic which an exemption with this reason covers."""
+    finding = replace(place, reason=reason)
+    if reason == _OUTBOUND:
+        return finding
+    if reason == CLUSTER_ONLY:
+        return finding.out_of_scope(AssumptionCode.CLUSTER_TRAFFIC_ONLY)
+    return finding.out_of_scope()
+
+
+def _by_tool(listings: Iterable[HostRules]) -> dict[Hashable, list[HostRules]]:
+    by_tool: dict[Hashable, list[HostRules]] = {}
+    for rules in listings:
+        by_tool.setdefault((rules.host, rules.tool, rules.is_legacy), []).append(rules)
+    return by_tool
+
+
+class _RulesetComparison:
+    """The changed lines of the tables that one tool manages."""
+
+    def __init__(self, old: _RulesetVersion, new: _RulesetVersion) -> None:
+        self._old, self._new = old, new
+        self._changes = list(_changes(old, new))
+
+    def _version(self, change: _RuleChange) -> _RulesetVersion:
+        return self._old if change.kind == "removed" else self._new
+
+    def _place(self, change: _RuleChange, reason: str = _UNKNOWN_EFFECT) -> Unverified:
+        return self._version(change).place(change.number, change.kind, reason)
+
+    def findings(
+        self, obstacle: str, exemptions: _Exemptions
+    ) -> Iterator[tuple[Unverified, DroppedTraffic | None]]:
+        """Yield each line that may be harmful, with the traffic that it affects if that is known."""
+        obstacle = obstacle or self._obstacle()
+        if not obstacle:
+            try:
+                difference = self._compare(exemptions)
+            except TooComplexError as error:
+                obstacle = f"the firewall has {len(self._new.rules):,} rules, and comparing it needs {error}"
+            else:
+                yield from self._explain(difference)
+                return
+        # Without a comparison, any changed line may be harmful.
+        for change in self._changes:
+            yield self._place(change, obstacle), None
+
+    def _obstacle(self) -> str:
+        """Return the reason why the two versions cannot be compared, or an empty string."""
+        for version in (self._old, self._new):
+            if version.obstacle:
+                return version.obstacle
+        has_chains = any(self._old.parsed.tables.values()) or any(self._new.parsed.tables.values())
+        if not has_chains:
+            return "the file contains no chains, so other files may use these definitions"
+        return ""
+
+    def _compare(self, exemptions: _Exemptions) -> TableDifference:
+        removed = {change.number for change in self._changes if change.kind == "removed"}
+        added = {change.number for change in self._changes if change.kind == "added"}
+        old_tables, new_tables = self._old.parsed.tables, self._new.parsed.tables
+        return compare_tables(
+            old_tables,
+            new_tables,
+            removed=removed,
+            added=added,
+            exemptions=exemptions.rules,
+            unused_input=exemptions.unused_input,
+        )
+
+    def _explain(self, difference: TableDifference) -> Iterator[tuple[Unverified, DroppedTraffic | None]]:
+        """Yield the invalid lines, the lines that drop more traffic, and those with an unknown effect."""
+        dropped = self._dropped_traffic(difference)
+        invalid_lines = set()
+        for place in self._problems():
+            invalid_lines.add(place.line)
+            yield place, None
+        for change in self._changes:
+            traffic = dropped.get(change)
+            if traffic is None and not self._has_unknown_effect(change):
+                continue
+            place = self._place(change)
+            # An invalid line is reported a second time only if it certainly causes a loss.
+            is_reported = change.kind != "removed" and place.line in invalid_lines
+            is_loss = traffic is not None and traffic.is_ordinary
+            if is_loss or not is_reported:
+                yield place, traffic
+
+    def _dropped_traffic(self, difference: TableDifference) -> dict[_RuleChange, DroppedTraffic]:
+        """Assign the newly dropped traffic to the changed lines."""
+        by_kind = {"removed": difference.removed, "added": difference.added, "moved": difference.unexplained}
+        dropped = {}
+        for change in self._changes:
+            traffic_by_line = by_kind[change.kind]
+            if change.number in traffic_by_line:
+                dropped[change] = traffic_by_line[change.number]
+
+        # The number 0 holds the traffic that no changed rule explains. A moved rule may account for it.
+        unexplained = difference.unexplained.get(0)
+        if unexplained is None:
+            return dropped
+        for change, traffic in dropped.items():
+            if change.kind == "moved" and traffic.severity >= unexplained.severity:
+                return dropped
+        for change in self._indirect_causes():
+            if change not in dropped or dropped[change].severity < unexplained.severity:
+                dropped[change] = unexplained
+        return dropped
+
+    def _indirect_causes(self) -> list[_RuleChange]:
+        """Return the changed lines that are not rules, or all changed lines if there is no such line.
+
+        Such a line is a declaration, such as the element of a set, or a command that deletes rules.
+        """
+        declarations = []
+        for change in self._changes:
+            is_rule = change.number in self._version(change).rules
+            if not is_rule:
+                declarations.append(change)
+        return declarations or self._changes
+
+    def _has_unknown_effect(self, change: _RuleChange) -> bool:
+        """Return whether a changed rule may affect traffic although the comparison shows no effect."""
+        rules = self._version(change).rules
+        if change.number not in rules:
+            return False
+        chain, rule = rules[change.number]
+        # Programs such as Docker add their translations at run time.
+        return chain.translates or rule.effect is Effect.DECIDES
+
+    def _problems(self) -> Iterator[Unverified]:
+        """Yield the lines that the real tool may reject for a reason that the old version does not have."""
+        old_reasons = {problem.reason for problem in self._old.parsed.problems}
+        added_lines = {change.number for change in self._changes if change.kind == "added"}
+        # A line can have several problems, and is reported once: with the last problem that is new.
+        new_reasons: dict[int, str] = {}
+        for problem in self._new.parsed.problems:
+            if problem.reason not in old_reasons:
+                new_reasons[problem.line] = problem.reason
+
+        for number, cause in new_reasons.items():
+            change = "added" if number in added_lines else ""
+            reason = f"the rule was not understood; {quote(cause)}, which may prevent the file from loading"
+            yield self._new.place(number, change=change, reason=reason)
+
+
+def _changes(old: _RulesetVersion, new: _RulesetVersion) -> Iterator[_RuleChange]:
+    """Yield the lines that are removed, added or moved within their table."""
+    before, after = old.keys(), new.keys()
+    common = Counter(before) & Counter(after)
+    removed, kept_before = _split_lines(before, common)
+    added, kept_after = _split_lines(after, common)
+    for number in removed:
+        yield _RuleChange("removed", number)
+    for number in added:
+        yield _RuleChange("added", number)
+
+    # A kept line has moved if another line had its position among the kept lines of its table.
+    for table, old_numbers in kept_before.items():
+        for old_number, new_number in zip(old_numbers, kept_after[table], strict=True):
+            if before[old_number - 1] != after[new_number - 1]:
+                yield _RuleChange("moved", new_number)
+
+
+def _split_lines(
+    keys: Sequence[_LineKey], common: Counter[_LineKey]
+) -> tuple[list[int], dict[Hashable, list[int]]]:
+    """Return the numbers of the lines that only one version has, and those of the common lines by table."""
+    available = common.copy()
+    unmatched = []
+    kept_by_table: dict[Hashable, list[int]] = {}
+    for number, key in enumerate(keys, start=1):
+        if available[key] > 0:
+            available[key] -= 1
+            table, _, _ = key
+            kept_by_table.setdefault(table, []).append(number)
+        else:
+            unmatched.append(number)
+    return unmatched, kept_by_table
+
+
+def _exemptions(nodes: Sequence[str] | None, *, is_simulated: bool) -> list[FirewallRule]:
+    """Return a rule for each kind of traffic that a cluster does not need. Its text is the reason."""
+    rules = []
+    if nodes is not None:
+        rules += _unneeded_tcp(nodes)
+    if is_simulated:
+        rules += _simulated_traffic()
+    return rules
+
+
+def _unneeded_tcp(nodes: Sequence[str]) -> list[FirewallRule]:
+    """Return the exemptions for the TCP traffic that a cluster with some node addresses does not use."""
+    tcp = exactly(Field.PROTOCOL, TCP)
+    matches: list[tuple[Condition, ...]] = [(tcp, _other_services(CLUSTER_TCP_PORTS))]
+    if nodes:
+        # The cluster needs logins only between its own nodes.
+        node_addresses = [int(ip_address(node)) for node in nodes]
+        from_outside = exactly(Field.SOURCE, *node_addresses, negated=True)
+        matches.append((tcp, from_outside, exactly(Field.DESTINATION_PORT, *_LOGIN_PORTS)))
+    outbound = [FirewallRule(text=_OUTBOUND, conditions=(*match, _outbound())) for match in matches]
+    any_direction = [FirewallRule(text=_NOT_CHECKED, conditions=match) for match in matches]
+    # A comparison reports the first exemption that applies to any of the dropped packets.
+    return outbound + any_direction
+
+
+def _simulated_traffic() -> list[FirewallRule]:
+    """Return the exemptions for the UDP and IGMP traffic that the simulation evaluates."""
+    # The simulation does not cover forwarded packets, which have two interfaces.
+    sent = NameCondition(field=Field.IN_INTERFACE, names=("",))
+    received = NameCondition(field=Field.OUT_INTERFACE, names=("",))
+    local = AnyOf(options=((sent,), (received,)))
+    udp = (local, exactly(Field.PROTOCOL, UDP), _other_services(CLUSTER_UDP_PORTS))
+    igmp = (local, exactly(Field.PROTOCOL, IGMP))
+    return [FirewallRule(text=CLUSTER_ONLY, conditions=udp), FirewallRule(text=CLUSTER_ONLY, conditions=igmp)]
+
+
+def _outbound() -> AnyOf:
+    """Return a condition for the requests that leave the host, and for the replies that return to it."""
+    # A packet for the host itself has no output interface.
+    arrives = NameCondition(field=Field.OUT_INTERFACE, names=("",))
+    leaves = replace(arrives, negated=True)
+    from_client = RangeCondition(field=Field.SOURCE_PORT, ranges=(CLIENT_PORTS,))
+    to_client = replace(from_client, field=Field.DESTINATION_PORT)
+    is_not_new = NameCondition(field=Field.STATE, names=("new",), negated=True)
+    requests = (leaves, from_client)
+    replies = (arrives, to_client, is_not_new)
+    return AnyOf(options=(requests, replies))
+
+
+def _other_services(ports: Iterable[int]) -> AnyOf:
+    """Return a condition that excludes the requests to some ports, and their replies."""
+    requests = exactly(Field.DESTINATION_PORT, *ports)
+    replies = (
+        replace(requests, field=Field.SOURCE_PORT),
+        RangeCondition(field=Field.DESTINATION_PORT, ranges=(CLIENT_PORTS,)),
+        NameCondition(field=Field.STATE, names=("new",), negated=True),
+    )
+    return AnyOf(options=((requests,), replies), negated=True)

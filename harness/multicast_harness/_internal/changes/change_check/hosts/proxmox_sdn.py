@@ -1,0 +1,158 @@
+"""Compare the SDN zones and VNets, from which Proxmox VE generates the guest bridges of all nodes."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator, Mapping
+
+from multicast_harness._internal.changes.change_check.blame import Culprit
+from multicast_harness._internal.changes.change_check.hosts.proxmox_inputs import (
+    Finding,
+    ProxmoxFile,
+    changed_problems,
+    culprit_at,
+    nearest_files,
+    proxmox_files,
+    unverified_at,
+)
+from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss
+from multicast_harness._internal.ingest.configs.linux.proxmox.sdn import (
+    SdnFile,
+    Section,
+    parse_sdn_file,
+    rejected_vnets,
+)
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.site.hosts import HostInterface
+from multicast_harness._internal.site.vlan_ranges import vlans
+
+_ZONES, _VNETS = "zones.cfg", "vnets.cfg"
+_LABELS = frozenset({"alias", "ipam", "dns", "dnszone", "reversedns"})
+_ATTACHMENT = frozenset({"zone", "bridge", "tag"})
+_LISTS = frozenset({"nodes", "peers"})
+_UNKNOWN = "this SDN setting is not evaluated"
+
+
+def sdn_findings(old: Site, new: Site) -> Iterator[Finding]:
+    """Yield the losses and the unverified lines in zones.cfg and vnets.cfg."""
+    old_files = proxmox_files(old)
+    before, after = _parse(old_files), _parse(proxmox_files(new))
+    used_zones = {section.value("zone") for section in _sections(before)}
+    has_vnets = any(file.kind == _VNETS for file in old_files.values())
+    host_interfaces: list[HostInterface] = []
+    for host in old.hosts:
+        host_interfaces += host.device.network.interfaces.values()
+
+    for key in before | after:
+        old_file, new_file = before.get(key, SdnFile()), after.get(key, SdnFile())
+        yield from changed_problems(old_file.problems, new_file.problems)
+        for name in new_file.sections | old_file.sections:
+            old_section, new_section = old_file.sections.get(name), new_file.sections.get(name)
+            if old_section is None:
+                yield from _new_section(new_file.sections[name], host_interfaces)
+            elif new_section is not None:
+                yield from _compare(old_section, new_section)
+            else:
+                has_guests = old_section.kind == "vnet" or name in used_zones
+                yield from _removed_section(old_section, has_guests=has_guests, has_vnets=has_vnets)
+
+
+def _removed_section(section: Section, *, has_guests: bool, has_vnets: bool) -> Iterator[Finding]:
+    """Yield the finding for a removed VNet or zone. Only vnets.cfg shows whether a zone is in use."""
+    culprit = culprit_at(section.title, "removed")
+    if has_guests:
+        yield _loss(section, culprit)
+    elif not has_vnets:
+        yield unverified_at(culprit, f"the input lacks {_VNETS}")
+
+
+def vnet_vlans(site: Site) -> set[tuple[str, int]]:
+    """Return the bridge and the outer VLAN of each VNet."""
+    sections = _sections(_parse(proxmox_files(site)))
+    zones = {section.name: section for section in sections if section.kind != "vnet"}
+    bridge_vlans: set[tuple[str, int]] = set()
+    for vnet in sections:
+        zone = zones.get(vnet.value("zone"))
+        if zone is None:
+            continue
+        # In a QinQ zone, the zone has the outer tag.
+        outer_tag = zone.value("tag") or vnet.value("tag")
+        for vlan in vlans(outer_tag) or ():
+            bridge_vlans.add((zone.value("bridge"), vlan))
+    return bridge_vlans
+
+
+def _sections(files: Mapping[str, SdnFile]) -> list[Section]:
+    sections: list[Section] = []
+    for file in files.values():
+        sections += file.sections.values()
+    return sections
+
+
+def _parse(files: Mapping[str, ProxmoxFile]) -> dict[str, SdnFile]:
+    """Parse zones.cfg and vnets.cfg, and validate each vnets.cfg against the nearest zones.cfg."""
+    parsed = {}
+    for key, file in files.items():
+        if file.kind in {_ZONES, _VNETS}:
+            parsed[key] = parse_sdn_file(file.member.name, file.member.lines(), has_vnets=file.kind == _VNETS)
+    for key, contents in parsed.items():
+        if files[key].kind == _VNETS:
+            zone_files = nearest_files(files, _ZONES, key)
+            zones = parsed[zone_files[0]].sections if zone_files else None
+            contents.problems += rejected_vnets(contents.sections, zones)
+    return parsed
+
+
+def _new_section(section: Section, host_interfaces: Collection[HostInterface]) -> Iterator[Finding]:
+    """Yield a finding if an added VNet or zone is not evaluated, or may collide with a node's interface."""
+    interface_names = {interface.name for interface in host_interfaces}
+    host_vlans = {str(interface.vlan) for interface in host_interfaces if interface.addresses}
+    title = culprit_at(section.title, "added")
+    if section.kind == "evpn":
+        yield unverified_at(title, _UNKNOWN)
+    elif section.kind == "vnet" and section.name in interface_names:
+        yield unverified_at(title, "a node already has an interface of this name")
+    elif section.value("tag") in host_vlans:
+        _, tag_line = section.properties["tag"]
+        yield unverified_at(culprit_at(tag_line, "added"), "the bridge may take this VLAN from a node")
+
+
+def _compare(old: Section, new: Section) -> Iterator[Finding]:
+    """Yield the findings for the changed properties of a VNet or zone."""
+    if old.kind != new.kind:
+        yield _loss(old, culprit_at(new.title, "added"))
+    for key, (_, source) in (old.properties | new.properties).items():
+        is_in_both = key in old.properties and key in new.properties
+        is_kept = is_in_both and old.value(key) == new.value(key)
+        if is_kept or key in _LABELS:
+            continue
+        culprit = culprit_at(source, "added" if key in new.properties else "removed")
+        if _cuts_off_guests(key, old.value(key), new.value(key)):
+            yield _loss(old, culprit)
+        elif key not in _LISTS:
+            yield unverified_at(culprit, _UNKNOWN)
+
+
+def _loss(section: Section, culprit: Culprit) -> ConnectivityLoss:
+    return ConnectivityLoss(
+        device="sdn",
+        port=section.name,
+        vlans=vlans(section.value("tag")) or (),
+        reason=f"the guests of {section} lose their network",
+        responsible=(culprit,),
+    )
+
+
+def _cuts_off_guests(key: str, old: str, new: str) -> bool:
+    """Return whether a changed property takes the network from some guests. A missing value is empty."""
+    if key == "mtu":
+        return bool(old and new) and int(new) < int(old)
+    if key in _LISTS:
+        # A zone without a list of nodes exists on all nodes.
+        if key == "nodes" and not new:
+            return False
+        before = set(re.split(r"[,;\s]+", old))
+        after = set(re.split(r"[,;\s]+", new))
+        removed_entries = before - after
+        return bool(removed_entries)
+    return key in _ATTACHMENT

@@ -1,0 +1,200 @@
+"""Check that the installed nft and iptables accept the planned rule sets.
+
+This host can lack a module, a user or a file that the real host has. The running rule set shows which errors
+have such a cause, because the real host has loaded it:
+
+| The error                      | Is new     | Also occurs in the running rule set |
+|--------------------------------|------------|-------------------------------------|
+| depends on the host            | unverified | assumption, if the line has changed |
+| does not depend on the host    | failed     | unverified                          |
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Collection, Iterator, Sequence
+from dataclasses import replace
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.changes.change_check.blame import Culprit
+from multicast_harness._internal.changes.change_check.check_result import CheckResult
+from multicast_harness._internal.changes.change_check.line_diff import Unverified
+from multicast_harness._internal.changes.change_check.pairing import pair_files
+from multicast_harness._internal.changes.change_check.rejections import Rejection
+from multicast_harness._internal.errors import HostError, LabError
+from multicast_harness._internal.ingest.draft.progress import quote
+from multicast_harness._internal.ingest.file_parser import InputFile
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.ingest.rule_files import loading_tool, rule_files
+from multicast_harness._internal.net.sockets.platform import is_linux
+from multicast_harness._internal.secrets import HIDDEN, redact_rules
+from multicast_harness._internal.site.rule_files import LoadError, Requirement, RuleFile
+
+Loader = Callable[[RuleFile], Sequence[LoadError]]
+"""A function that returns the errors of a rule file. It can raise HostError and LabError."""
+_Finding = Rejection | Unverified | Assumption
+
+
+def load_in_namespace(file: RuleFile) -> Sequence[LoadError]:
+    """Load a rule file with the installed tool. Raises HostError or LabError."""
+    if not is_linux():
+        raise HostError("nft and iptables need Linux", "run the check on Linux")
+    from multicast_harness._internal.engine.netns.hosts.rule_loader import load_rule_file  # noqa: PLC0415  needs Linux
+
+    return load_rule_file(file)
+
+
+def decline_to_load(_: RuleFile) -> Sequence[LoadError]:
+    """Raise HostError, because the user does not want any namespace to be created."""
+    raise HostError("labs are turned off", "omit --no-lab")
+
+
+def check_loading(result: CheckResult, before: Site, after: Site, load: Loader) -> CheckResult:
+    """Load each changed rule set, and add the findings to the result of the comparison."""
+    findings: list[_Finding] = []
+    for old, new in pair_files(before.files, after.files):
+        if new is None:
+            continue
+        if old is None or old.digest != new.digest:
+            findings += _file_findings(old, new, after, load)
+    return _with_findings(result, findings)
+
+
+def _with_findings(result: CheckResult, findings: Sequence[_Finding]) -> CheckResult:
+    """Add the findings of the real tools to a result. They replace any other remark about the same line."""
+    rejections = [finding for finding in findings if isinstance(finding, Rejection)]
+    unverified = [finding for finding in findings if isinstance(finding, Unverified)]
+    assumptions = [finding for finding in findings if isinstance(finding, Assumption)]
+
+    reported_lines = {(item.file, item.line) for item in unverified if item.line}
+    for rejection in rejections:
+        reported_lines.update((culprit.file, culprit.line) for culprit in rejection.responsible)
+    still_unverified = [item for item in result.unverified if (item.file, item.line) not in reported_lines]
+    return replace(
+        result,
+        rejections=(*result.rejections, *rejections),
+        unverified=(*unverified, *still_unverified),
+        assumptions=(*assumptions, *result.assumptions),
+    )
+
+
+def _file_findings(old: InputFile | None, new: InputFile, site: Site, load: Loader) -> Iterator[_Finding]:
+    """Load each rule set in the file ``new`` that differs from those in ``old``, and yield the findings."""
+    if (tool := loading_tool(new)) and _has_crlf(new):
+        if old is None:
+            reason = f"the file is assumed to be installed with LF line endings, because {tool} rejects CRLF"
+            yield AssumptionCode.RULES_NOT_LOADED.assumption(file=str(new.path), reason=reason)
+        elif not _has_crlf(old):  # Otherwise, the copies were converted, because the host loads the old file.
+            yield Unverified(
+                file=str(new.path),
+                reason=f"the file now has CRLF line endings, with which {tool} cannot load it",
+                remedy="save the file with LF line endings",
+            )
+    running = rule_files(old) if old is not None else []
+    for planned in rule_files(new):
+        if any(file.lines == planned.lines for file in running):
+            continue
+        try:
+            errors = load(planned)
+            if not errors:
+                continue
+            of_same_tool = [file for file in running if file.tool == planned.tool]
+            classifier = _ErrorClassifier(source=new, planned=planned, running=of_same_tool, load=load)
+            yield from classifier.classify(errors, _interfaces(site))
+        except HostError as error:
+            reason = f"the rules were not loaded with {planned.tool}, which may reject them: {error}"
+            yield AssumptionCode.RULES_NOT_LOADED.assumption(file=str(new.path), reason=reason)
+        except LabError as error:
+            yield Unverified(
+                file=str(new.path), reason=f"loading the rules was abandoned: {quote(str(error))}"
+            )
+
+
+def _has_crlf(file: InputFile) -> bool:
+    return "\r\n" in file.member.text()
+
+
+def _interfaces(site: Site) -> set[str]:
+    """Return the interfaces that the planned configurations of the hosts create or use."""
+    names: set[str] = set()
+    for file in site.files:
+        for configuration in file.configurations:
+            names.update(configuration.device.network.interfaces)
+    return names
+
+
+class _ErrorClassifier:
+    """Evaluates the errors of a planned rule set against those of the running rule sets."""
+
+    def __init__(
+        self, source: InputFile, planned: RuleFile, running: Sequence[RuleFile], load: Loader
+    ) -> None:
+        self._source, self._planned = source, planned
+        self._running_causes: set[object] = set()
+        self._running_lines: set[str] = set()
+        for file in running:
+            self._running_causes.update(error.cause for error in load(file))
+            self._running_lines.update(text.strip() for text in file.lines)
+
+    def classify(self, errors: Sequence[LoadError], interfaces: Collection[str]) -> Iterator[_Finding]:
+        """Yield the findings for the errors. An error with the same cause as an earlier error is omitted."""
+        reported_causes = set()
+        for error in errors:
+            place = self._locate(error)
+            # The real host evidently has whatever its running rules need, and its configured interfaces.
+            is_configured = error.requirement is Requirement.INTERFACE and error.subject in interfaces
+            is_known = error.cause in self._running_causes or is_configured
+            # Such an error hides nothing if the loader worked around it, or if its line is unchanged.
+            is_in_unchanged_line = error.line and error.requirement and not place.change
+            is_harmless = is_known and (error.is_worked_around or is_in_unchanged_line)
+            if not is_harmless and error.cause not in reported_causes:
+                reported_causes.add(error.cause)
+                yield self._finding(error, place, is_known=is_known)
+
+    def _finding(self, error: LoadError, place: Unverified, *, is_known: bool) -> _Finding:
+        """Classify an error by the table at the top of this module. ``is_known`` is false if it is new."""
+        tool = self._planned.tool
+        message = quote(self._without_free_text(error))
+        # The output of a command was in a kernel, even if this version of the tool cannot read it back.
+        depends_on_host = error.requirement or self._source.member.command
+        if is_known and depends_on_host:
+            reason = f"not loaded with {tool}, which fails here on the running rules too: {message}"
+            return replace(place, reason=reason).out_of_scope(AssumptionCode.RULES_NOT_LOADED)
+        if is_known:
+            return replace(place, reason=f"{tool} rejects the old and the new file: {message}")
+        if error.requirement:
+            reason = f"{tool} rejects the file here, but may load it on its host: {message}"
+            return replace(place, reason=reason)
+        return self._reject(place, message)
+
+    def _without_free_text(self, error: LoadError) -> str:
+        """Return the tool's message, which may quote a word of a comment or of a payload pattern."""
+        message = error.message
+        if error.line:
+            line = self._planned.lines[error.line - 1]
+            redacted = redact_rules(line)
+            for word in re.findall(r"""[^\s"']+""", line):
+                if word not in redacted:
+                    message = message.replace(word, HIDDEN)
+        return message
+
+    def _locate(self, error: LoadError) -> Unverified:
+        """Return a finding without a reason at the line of an error. Its ``change`` marks an added line."""
+        file = str(self._source.path)
+        if not error.line:
+            return Unverified(file=file, reason="")
+        text = self._planned.lines[error.line - 1].strip()
+        change = "" if text in self._running_lines else "added"
+        line = self._planned.numbers[error.line - 1]
+        return Unverified(file=file, line=line, change=change, text=quote(text), reason="")
+
+    def _reject(self, place: Unverified, message: str) -> Rejection:
+        tool = self._planned.tool
+        culprit = Culprit(file=place.file, line=place.line, change=place.change, text=place.text)
+        return Rejection(
+            title="Firewall rules",
+            reason=f"{tool}: {message}",
+            responsible=(culprit,),
+            consequence=f"the installed {tool} rejects {place.file}; if the host has a newer version, "
+            "check the file there and use --no-lab",
+        )

@@ -1,0 +1,111 @@
+"""Connectivity that a configuration change removes, and the user's acceptance of such a loss."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from multicast_harness._internal.changes.change_check.blame import Culprit
+from multicast_harness._internal.changes.change_check.line_diff import Unverified
+from multicast_harness._internal.errors import ArgumentError
+from multicast_harness._internal.site.names import match_port_name
+from multicast_harness._internal.site.vlan_ranges import format_ranges
+from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
+
+_VLANS = re.compile(r"vlan: ?(?P<list>.*)", re.IGNORECASE)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ConnectivityLoss:
+    """A path that a host may use before a configuration change, and that no longer exists afterwards.
+
+    ``port`` is the interface of ``device`` on which the path ends or is interrupted, and is empty if the loss
+    concerns the whole device. ``vlans`` is empty if the path is in no known VLAN. ``reason`` describes the
+    change of state, and ``cut_off`` names the hosts or ports that lose the path.
+    """
+
+    device: str
+    port: str = ""
+    vlans: tuple[int, ...] = ()
+    reason: str
+    cut_off: tuple[str, ...] = ()
+    responsible: tuple[Culprit, ...] = ()
+    address: str = ""
+    """The address of a host or switch that loses the path, if the loss concerns only that address."""
+    is_lost_redundancy: bool = False
+    """Whether the path carries only a corosync link, without which the cluster keeps working."""
+
+    @property
+    def selector(self) -> str:
+        """The value of ``--accept-loss`` that accepts this loss."""
+        if self.port or not self.vlans:
+            return f"{self.device}:{self.port}"
+        return f"vlan:{format_ranges(self.vlans)}"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class MlagMismatch(ConnectivityLoss):
+    """A loss through different settings on two MLAG peers. The needs of a cluster do not show its effect."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PossibleLoss(Unverified):
+    """A removed path on which no known host depends. ``--accept-loss`` accepts it like a certain loss."""
+
+    loss: ConnectivityLoss
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class MovedGateway(Unverified):
+    """A changed gateway line, which is harmless if the host still reaches its routers.
+
+    ``host_file`` is the source of the host's new configuration.
+    """
+
+    host_file: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class IntendedLoss:
+    """A value of ``--accept-loss``: a port, a device or a set of VLANs that may lose connectivity."""
+
+    option: str
+    vlans: frozenset[int] = frozenset()
+
+    @classmethod
+    def parse(cls, option: str) -> IntendedLoss:
+        """Parse ``PORT``, ``DEVICE:PORT``, ``DEVICE:`` or ``vlan:LIST``. Raises ArgumentError."""
+        if match := _VLANS.fullmatch(option):
+            numbers = listed_vlans(match["list"])
+            if numbers:
+                return cls(option=option, vlans=frozenset(numbers))
+        elif option.strip(": "):
+            return cls(option=option)
+        message = f'"{option}" is not a port or a VLAN list; write PORT, DEVICE:PORT or vlan:10,20-29'
+        raise ArgumentError("accept_loss", message)
+
+    def is_relevant(self, loss: ConnectivityLoss) -> bool:
+        """Return whether this value names the port, the device or one of the VLANs of a loss."""
+        if self.vlans:
+            return not self.vlans.isdisjoint(loss.vlans)
+        device, colon, port = self.option.partition(":")
+        names_device = bool(colon) and device.lower() == loss.device.lower()
+        if not names_device:
+            port = self.option  # the name of a breakout port may contain a colon
+        if not port:
+            return True  # ``DEVICE:`` stands for all ports of the device.
+        return bool(match_port_name(port, [loss.port]))
+
+
+def is_intended(loss: ConnectivityLoss, intended: Sequence[IntendedLoss]) -> bool:
+    """Return whether the user has accepted the port of a loss, or every VLAN of the loss."""
+    relevant = [entry for entry in intended if entry.is_relevant(loss)]
+    if not relevant:
+        return False
+    accepted_vlans: set[int] = set()
+    for entry in relevant:
+        if not entry.vlans:
+            return True  # The entry names the port or the device.
+        accepted_vlans |= entry.vlans
+    return accepted_vlans.issuperset(loss.vlans)

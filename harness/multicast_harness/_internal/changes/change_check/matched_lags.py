@@ -1,0 +1,55 @@
+"""Find the bonds whose switch ports are known to form a matching LAG."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from multicast_harness._internal.changes.needs.state import SiteState
+from multicast_harness._internal.ingest.site_network.hosts import Bundling, Uplink
+from multicast_harness._internal.ingest.site_network.wiring import Card
+
+
+@dataclass(slots=True)
+class MatchedLags:
+    """Both ends of the matching LAGs.
+
+    ``bonds`` holds the file and the name of each bond, and ``members`` the switch and the port of each link.
+    """
+
+    bonds: set[tuple[str, str]] = field(default_factory=set)
+    members: set[tuple[str, str]] = field(default_factory=set)
+
+
+def find_matched_lags(state: SiteState) -> MatchedLags:
+    """Return the bonds and LAGs of which the input shows both ends, with the same links and protocol."""
+    matched = MatchedLags()
+    for host in state.hosts.values():
+        if host.configuration is None:
+            continue
+        for uplink in host.uplinks.values():
+            if members := _matching_members(state, host.name, uplink):
+                matched.bonds.add((host.configuration.ledger.source, uplink.name))
+                matched.members |= members
+    return matched
+
+
+def _matching_members(state: SiteState, host: str, uplink: Uplink) -> set[tuple[str, str]]:
+    """Return the switch ports of a bond, or an empty set unless they are exactly the members of one LAG."""
+    ports = [port for _, port in state.switching.carriers(host, uplink)]
+    if uplink.bundling is Bundling.NONE or len(ports) != len(uplink.cards):
+        return set()
+    for port in ports:
+        is_matching_lag = port.key == ports[0].key and port.bundling is uplink.bundling
+        if not is_matching_lag or port.is_guess or port.fault:
+            return set()
+
+    # The LAG must have no enabled member that leads to another device.
+    cables = [state.cables[Card(host, card)] for card in uplink.cards]
+    ends = {(cable.switch, cable.port) for cable in cables}
+    members: set[tuple[str, str]] = set()
+    for name, port_name in ends:
+        switch = state.switches[name]
+        for member in switch.group(port_name).members:
+            if switch.is_enabled(member):
+                members.add((name, member))
+    return ends if members == ends else set()

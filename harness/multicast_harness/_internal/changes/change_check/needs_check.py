@@ -1,0 +1,380 @@
+"""Compare the needs of a cluster before and after a change, and check that the change has a safe order."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.changes.change_check.line_diff import EndangeredNeed, Unverified
+from multicast_harness._internal.changes.needs.assessment import Assessment, NeedResult
+from multicast_harness._internal.changes.needs.balancing_bonds import balancing_assumptions
+from multicast_harness._internal.changes.needs.cablings.doubts import (
+    CablingDoubt,
+    Evaluation,
+    find_cabling_doubt,
+)
+from multicast_harness._internal.changes.needs.cablings.search import Alternative, Cablings
+from multicast_harness._internal.changes.needs.cablings.snooping import (
+    advice_for_working_site,
+    question_about_flooding,
+)
+from multicast_harness._internal.changes.needs.catalogue import list_needs
+from multicast_harness._internal.changes.needs.cluster_versions import NoClusterError
+from multicast_harness._internal.changes.needs.delivery import Health
+from multicast_harness._internal.changes.needs.end_state.results import end_state_needs
+from multicast_harness._internal.changes.needs.flows import NamedFlow
+from multicast_harness._internal.changes.needs.lost_multicast import with_lost_multicast
+from multicast_harness._internal.changes.needs.reloading import (
+    reload_rejection,
+)
+from multicast_harness._internal.changes.needs.running_state import with_listed_interfaces
+from multicast_harness._internal.changes.needs.state import SiteState, cluster_nodes
+from multicast_harness._internal.errors import ArgumentError
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.text import join_names
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CablingQuestion(Unverified):
+    """A question about unknown ports or a missing switch, on whose answer the verdict depends."""
+
+    @classmethod
+    def of(cls, doubt: CablingDoubt, source: str) -> CablingQuestion:
+        """Return the finding for a doubt. It cites ``source``, which is the name of corosync.conf."""
+        return cls(file=source, reason=doubt.reason, remedy=doubt.remedy, code=doubt.code, needs_input=True)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class OrderFindings:
+    """The result of a search for an order of steps in which quorum holds."""
+
+    unverified: tuple[Unverified, ...] = ()
+    notes: tuple[str, ...] = ()
+
+
+OrderCheck = Callable[[SiteState, SiteState, str], OrderFindings]
+"""Searches for a safe order, given the old state, the new state and the name of the new corosync.conf."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class NeedOptions:
+    """The user's additions to the needs, and the needs to leave out.
+
+    With ``require_healthy``, the result also depends on the parts of the site that do not change.
+    Without ``checks_order``, the caller checks the start, the order of the steps, and the loss during them.
+    With it, ``order_check`` searches for a safe order. The rehearsal provides that function.
+    Without ``simulates_networks``, the caller also finds the lasting loss of multicast.
+    With ``tolerates_restarts``, a temporary loss after a hypothetical switch restart is only noted.
+    """
+
+    flows: Sequence[NamedFlow] = ()
+    ignored: Sequence[str] = ()
+    require_healthy: bool = False
+    checks_order: bool = True
+    order_check: OrderCheck | None = None
+    simulates_networks: bool = True
+    tolerates_restarts: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class NeedChange:
+    """One need before and after a change. A side is None if the need does not exist there."""
+
+    before: NeedResult | None
+    after: NeedResult | None
+
+    @property
+    def latest(self) -> NeedResult:
+        """The result after the change, or else before it."""
+        result = self.after or self.before
+        assert result is not None
+        return result
+
+    @property
+    def is_worse(self) -> bool:
+        """Whether the change impairs the need, or adds a need that is not met."""
+        return self.after is not None and self.after.is_worse_than(self.before)
+
+    @property
+    def is_only_listed(self) -> bool:
+        """Whether the state of the need cannot affect the verdict, even if the cluster must be healthy."""
+        return self.latest.tolerates_old_faults and not self.is_worse
+
+    @property
+    def is_certain(self) -> bool:
+        """Whether the state after the change depends neither on a guess nor on unknown input."""
+        return self.latest.health is not Health.UNKNOWN and not self.latest.is_guess
+
+    @property
+    def is_faulty(self) -> bool:
+        """Whether the need is degraded or broken after the change."""
+        return self.after is not None and self.after.health in {Health.DEGRADED, Health.BROKEN}
+
+    def __str__(self) -> str:
+        before = self.before.health if self.before else "not needed"
+        after = self.after.health if self.after else "not needed"
+        states = after if before == after else f"{before} -> {after}"
+        text = f"{self.latest.title}: {states}"
+        if self.after and self.after.reason:
+            text += f": {self.after.reason}"
+        return text
+
+    def as_data(self) -> dict[str, object]:
+        """Return the need as a JSON object."""
+        return {
+            "name": self.latest.name,
+            "title": self.latest.title,
+            "before": self.before.health.value if self.before else None,
+            "after": self.after.health.value if self.after else None,
+            "reason": self.after.reason if self.after else "",
+            "is_worse": self.is_worse,
+            "is_outage": self.after is not None and self.after.is_outage,
+        }
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class NeedsComparison:
+    """All needs before and after a change. ``fenced`` names the nodes that would be fenced afterwards."""
+
+    changes: tuple[NeedChange, ...]
+    fenced: tuple[str, ...]
+    assumptions: tuple[Assumption, ...]
+    nodes: tuple[str, ...] = ()
+    cause: str = ""
+    """The reason why the cluster is not whole after the change."""
+    advice: str = ""
+    """The step for a user whose cluster works, although the model loses its multicast in both versions."""
+    disables_link: bool = False
+    """Whether the change shuts down a port or removes a bond member, and so means to give up redundancy."""
+
+    @property
+    def keeps_quorum(self) -> bool:
+        """Whether all nodes have quorum after the change."""
+        quorum = self.changes[0].after  # Quorum is always the first need.
+        return quorum is not None and quorum.health is Health.HEALTHY
+
+    @property
+    def are_met(self) -> bool:
+        """Whether all nodes have quorum after the change, and no need is worse than before."""
+        return self.keeps_quorum and not any(change.is_worse for change in self.changes)
+
+
+class NeedsCheck:
+    """Evaluates the needs in the first two of some versions. ``source`` is the new corosync.conf."""
+
+    def __init__(self, cablings: Cablings, source: str, options: NeedOptions) -> None:
+        self.cablings, self._versions, self.source = cablings, cablings.versions, source
+        self._order_check, self._requires_healthy = options.order_check, options.require_healthy
+        listed = with_listed_interfaces(self._versions.states, cablings.old_site)
+        self.old, self.new = with_lost_multicast(listed, cablings.old_site)[:2]
+        self.before, self.after = Assessment(self.old), Assessment(self.new)
+        self._old_config, self._new_config = self.old.config, self.new.config
+        self._validate_ignored_needs()
+        if cablings.old_site.options.multicast and not self._old_config.transport.needs_multicast:
+            raise ArgumentError("multicast", "the cluster does not use multicast today; remove the option")
+
+    def _validate_ignored_needs(self) -> None:
+        """Raise ArgumentError if the user excludes a need that neither version has."""
+        if not self.old.setting.ignored:
+            return
+        need_names = {need.name for need in (*list_needs(self.old), *list_needs(self.new))}
+        need_names.update(*end_state_needs(self.before, self.after))
+        for name in sorted(self.old.setting.ignored):
+            if name not in need_names:
+                choices = ", ".join(sorted(need_names))
+                raise ArgumentError("ignore_needs", f'"{name}" is not a need; use one of: {choices}')
+
+    @cached_property
+    def _changes(self) -> list[NeedChange]:
+        return _need_changes(self.before, self.after)
+
+    @cached_property
+    def comparison(self) -> NeedsComparison:
+        """The needs before and after the change."""
+        cause = advice = ""
+        if not self.after.membership.is_whole:
+            cause = self.after.cause
+            if self.uses_multicast and not self.cablings.is_start_known:
+                advice = advice_for_working_site(self.old)
+        return NeedsComparison(
+            nodes=self.old.setting.nodes,
+            cause=cause,
+            advice=advice,
+            disables_link=_disables_link(self.old, self.new),
+            changes=tuple(map(self._with_certainty, self._changes)),
+            fenced=self.after.membership.fenced,
+            assumptions=(
+                *self._versions.assumptions,
+                *balancing_assumptions(self.old, self.new, "the change"),
+            ),
+        )
+
+    def _with_certainty(self, change: NeedChange) -> NeedChange:
+        """Mark a fault as a guess if another cabling avoids it, and as certain if all cablings have it."""
+        if change.after is None or not self._is_failure(change):
+            return change
+        if self._cabling_doubt is not None and self._cabling_doubt.harmless is not None:
+            return replace(change, after=replace(change.after, is_guess=True))
+        if self.cablings.varies_all_guesses:
+            return replace(change, after=replace(change.after, is_guess=False))
+        return change
+
+    def _is_failure(self, change: NeedChange) -> bool:
+        return change.is_faulty and not change.is_only_listed and (change.is_worse or self._requires_healthy)
+
+    @cached_property
+    def _cabling_doubt(self) -> CablingDoubt | None:
+        return find_cabling_doubt(self.cablings, (self.old, self.new), self._evaluate_cabling)
+
+    def _evaluate_cabling(self, alternative: Alternative | None) -> Evaluation:
+        after, changes = self.after, self._changes
+        if alternative is not None:
+            before, after = Assessment(alternative.apply(self.old)), Assessment(alternative.apply(self.new))
+            changes = _need_changes(before, after)
+        ranks: dict[Hashable, int] = {name: need.health.rank for name, need in after.needs.items()}
+        return Evaluation(is_harmful=any(map(self._is_failure, changes)), ranks=ranks)
+
+    def cabling_notes(self) -> list[str]:
+        """Return the guessed cabling as lines of text, if the verdict depends on it."""
+        return [] if self._cabling_doubt is None else self._cabling_doubt.table_lines()
+
+    @property
+    def uses_multicast(self) -> bool:
+        """Whether the cluster needs multicast after the change."""
+        return self._new_config.transport.needs_multicast
+
+    @property
+    def replaces_link_simulations(self) -> bool:
+        """Whether the node list of a unicast cluster changes, so that its old addresses need not work."""
+        is_unicast = not (self.uses_multicast or self._old_config.transport.needs_multicast)
+        links = [change for change in self.comparison.changes if change.latest.name.startswith("link")]
+        is_certain = all(link.is_certain for link in links)
+        return is_unicast and is_certain and self._old_config.nodes != self._new_config.nodes
+
+    def uncertain_needs(self, findings: Iterable[object]) -> Iterator[Unverified]:
+        """Yield the question about the cabling, and the needs that may have become worse.
+
+        A need is omitted if the responsible line is among the findings.
+        """
+        doubt = self._cabling_doubt
+        if doubt is not None:
+            yield CablingQuestion.of(doubt, self.source)
+        unverified = [finding for finding in findings if isinstance(finding, Unverified)]
+        reported_lines = {(finding.file, finding.line) for finding in unverified}
+        for change in self.comparison.changes:
+            may_be_worse = change.is_worse and not change.is_certain
+            if not may_be_worse or change.latest.place in reported_lines:
+                continue
+            reason = str(change)
+            if change.latest.health is not Health.UNKNOWN:
+                if doubt is not None:
+                    continue
+                reason += ", if the guessed cabling is correct"
+            if change.latest.remedy:
+                yield Unverified(file="", reason=reason, remedy=change.latest.remedy, needs_input=True)
+            else:
+                yield Unverified(file=self.source, reason=reason, code=change.latest.doubt)
+
+    def listed_faults(self) -> Iterator[Assumption]:
+        """Yield an assumption for each fault that remains, although the cluster must be healthy."""
+        for change in self.comparison.changes:
+            if self._requires_healthy and change.is_faulty and change.is_only_listed:
+                reason = f"{change}; this is assumed to be harmless, because OLD has the same fault"
+                yield AssumptionCode.CHANGE_OUT_OF_SCOPE.assumption(file=self.source, reason=reason)
+
+    def tracking_assumptions(self) -> Iterator[Assumption]:
+        """Yield an assumption for each UDP port that starts to depend on connection tracking."""
+        hosts_by_port: dict[int, list[str]] = {}
+        newly_tracked = self.after.tracked_ports - self.before.tracked_ports
+        for host, port in sorted(newly_tracked):
+            hosts_by_port.setdefault(port, []).append(host)
+        for port, hosts in hosts_by_port.items():
+            reason = (
+                f"UDP port {port} is closed on {join_names(hosts)}, so corosync works only because "
+                "connection tracking treats the peers' packets as replies; open the port for UDP"
+            )
+            yield AssumptionCode.CONNECTION_TRACKING.assumption(file=self.source, reason=reason)
+
+    def precautions(self) -> Iterator[Unverified]:
+        """Yield the precautions for the rollout that the user must acknowledge."""
+        if not self.comparison.keeps_quorum:
+            return
+        old, new = self._old_config, self._new_config
+        leaving = [node for node in cluster_nodes(old) if node not in cluster_nodes(new)]
+        if leaving:
+            reason = f"the node list no longer contains {join_names(leaving)}; stop corosync there first"
+            yield Unverified(file=self.source, reason=reason)
+        if rejection := reload_rejection(old, new):
+            reason = f"corosync rejects a reload, because {rejection}; every node needs a restart"
+            yield Unverified(file=self.source, reason=reason)
+        yield from self._order_findings.unverified
+
+    def order_notes(self) -> Iterator[str]:
+        """Yield a note if the only safe orders stop corosync on some nodes."""
+        yield from self._order_findings.notes
+
+    @cached_property
+    def _order_findings(self) -> OrderFindings:
+        """The findings of the order search, which runs only if the cluster is whole before and after."""
+        if self._order_check is None:
+            return OrderFindings()
+        if not (self.before.membership.is_whole and self.comparison.keeps_quorum):
+            return OrderFindings()
+        return self._order_check(self.old, self.new, self.source)
+
+
+def flooding_doubts(old: SiteState, states: Iterable[SiteState], source: str) -> Iterator[Unverified]:
+    """Yield a finding if one of some states relies on flooding in a way that OLD has not tested."""
+    question = question_about_flooding(old, states)
+    if question is not None:
+        # A replica has the same profile, so no lab resolves the doubt.
+        # The user may know a querier that the input lacks, but only a measurement shows a vendor's default.
+        kind = EndangeredNeed if question.code is AssumptionCode.PROFILE_VALUE else Unverified
+        yield kind(
+            file=source, reason=question.text, remedy=question.remedy, code=question.code, needs_input=True
+        )
+
+
+def _disables_link(old: SiteState, new: SiteState) -> bool:
+    for name, switch in old.switches.items():
+        after = new.switches.get(name)
+        for port in filter(switch.is_enabled, switch.ports):
+            if after is None or not after.is_enabled(port):
+                return True
+    return not old.switching.port_of.keys() <= new.switching.port_of.keys() | new.switching.dark.keys()
+
+
+def _need_changes(before: Assessment, after: Assessment) -> list[NeedChange]:
+    old_end_state, new_end_state = end_state_needs(before, after)
+    old_needs, new_needs = before.needs | old_end_state, after.needs | new_end_state
+    names = [name for name in new_needs | old_needs if name not in after.state.setting.ignored]
+    return [NeedChange(before=old_needs.get(name), after=new_needs.get(name)) for name in names]
+
+
+def check_needs(old: Site, new: Site, fencing: str | None, options: NeedOptions) -> NeedsCheck | None:
+    """Return the check of the needs, or None if the input has no cluster. Raises ArgumentError."""
+    try:
+        cablings = Cablings((old, new), fencing, options.flows, options.ignored)
+    except NoClusterError as error:
+        # Without a cluster, an option about its needs would be ignored silently.
+        need_options = {
+            "flows": options.flows,
+            "ignore_needs": options.ignored,
+            "multicast": old.options.multicast,
+            "require_healthy": options.require_healthy,
+        }
+        for parameter, value in need_options.items():
+            if value:
+                message = f"the needs of the cluster are unknown, because {error}"
+                raise ArgumentError(parameter, message) from error
+        return None
+    return NeedsCheck(cablings, cluster_file_name(old, new), options)
+
+
+def cluster_file_name(old: Site, new: Site) -> str:
+    """Return the name of the new cluster configuration, or else that of the old one."""
+    configurations = (*new.devices, *old.devices)
+    with_cluster = [configuration for configuration in configurations if configuration.device.cluster]
+    return with_cluster[0].ledger.source

@@ -1,0 +1,87 @@
+"""Select the importer's assumptions on which the simulations of a change depend."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from multicast_harness._internal.assumptions import (
+    Assumption,
+    AssumptionCode,
+    AssumptionKind,
+    AssumptionTopic,
+)
+from multicast_harness._internal.changes.change_check.cluster_check import (
+    ClusterComparison,
+)
+from multicast_harness._internal.changes.change_check.network_models import SimulatedNetwork
+from multicast_harness._internal.changes.change_check.site import Deployment
+from multicast_harness._internal.ingest.draft.model import Draft
+
+_CLUSTER_GUESSES = frozenset(
+    {AssumptionCode.CLUSTER_VLAN, AssumptionCode.NODE_PLACEMENT, AssumptionCode.GENERIC_SWITCH}
+)
+
+
+def network_assumptions(
+    networks: Sequence[SimulatedNetwork],
+    cluster: ClusterComparison | None,
+    topologies: Sequence[Draft],
+    *,
+    has_cluster_config: bool,
+) -> list[Assumption]:
+    """Return the assumptions that the result depends on.
+
+    ``topologies`` holds the drafts from before the change that decided which networks are simulated. An
+    assumption that applies both before and after the change refers to the new files.
+    """
+    assumptions = list(_planned_assumptions(networks))
+    seen = {(assumption.reason, assumption.text) for assumption in assumptions}
+    of_cluster = cluster.assumptions if cluster else ()
+    for assumption in (*of_cluster, *_guesses_before_change(networks, topologies)):
+        if (assumption.reason, assumption.text) not in seen:
+            seen.add((assumption.reason, assumption.text))
+            assumptions.append(assumption)
+
+    if has_cluster_config or any(network.is_cluster for network in networks):
+        return assumptions
+    if not networks:
+        return []
+    # The importer always drafts a cluster. Its guesses about that cluster do not affect the other networks.
+    return [assumption for assumption in assumptions if assumption.code not in _CLUSTER_GUESSES]
+
+
+def draft_in_vlan(site: Deployment, vlan: int, *, detected: Draft, source: str) -> Draft:
+    """Draft the cluster in the VLAN that the user has selected.
+
+    If the ``detected`` draft has a cluster, record the VLAN as a guess about its configuration ``source``.
+    """
+    draft = site.draft(vlan)
+    if not (detected.cluster and source):
+        return draft
+    reason = f"VLAN {vlan} is assumed to be the cluster VLAN because it is the VLAN being checked"
+    guess = AssumptionCode.CLUSTER_VLAN.assumption(file=source, reason=reason)
+    return replace(draft, assumptions=(*draft.assumptions, guess.with_topic(AssumptionTopic.TOPOLOGY)))
+
+
+def _planned_assumptions(networks: Sequence[SimulatedNetwork]) -> Iterator[Assumption]:
+    """Yield the assumptions about the networks after the change."""
+    for network in networks:
+        for assumption in network.planned.draft.assumptions:
+            # The networks outside the cluster always use placeholder hosts.
+            if network.is_cluster or assumption.kind is not AssumptionKind.STAND_IN:
+                yield assumption
+
+
+def _guesses_before_change(
+    networks: Sequence[SimulatedNetwork], topologies: Sequence[Draft]
+) -> Iterator[Assumption]:
+    """Yield the guesses about the simulated networks before the change, and about the topology."""
+    for network in networks:
+        for assumption in network.today.draft.assumptions:
+            if assumption.kind is AssumptionKind.GUESS:
+                yield assumption
+    for draft in topologies:
+        for assumption in draft.assumptions:
+            if assumption.has_topic(AssumptionTopic.TOPOLOGY):
+                yield assumption

@@ -1,0 +1,79 @@
+"""Find the new files that the software for which they are written would not accept."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from multicast_harness._internal.changes.change_check.blame import Blame, Culprit
+from multicast_harness._internal.changes.change_check.config_version import StaleVersion
+from multicast_harness._internal.changes.needs.cluster_versions import version_errors
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.ingest.configs.linux.firewalld_files import find_syntax_error
+from multicast_harness._internal.ingest.file_parser import FileStatus, InputFile
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.secrets import redact
+
+_MAX_PARSES = 200
+"""The limit on the partly reverted files that are parsed to find the lines that make a file invalid."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Rejection:
+    """A new file that the software for which it is written would not accept."""
+
+    title: str = "Cluster configuration"
+    reason: str
+    responsible: tuple[Culprit, ...]
+    consequence: str = "the cluster would not start with the new configuration"
+
+
+def cluster_rejections(
+    before: Site, after: Site, stale_versions: Sequence[StaleVersion], blame: Blame
+) -> Iterator[Rejection]:
+    """Yield the reasons why the new cluster configuration cannot be rolled out."""
+    for file in after.files:
+        if isinstance(file.error, ScenarioError):
+            reason = redact(str(file.error.problems[0]))
+            yield Rejection(reason=reason, responsible=_invalid_lines(file.name, blame))
+    for problem in version_errors(before, after):
+        culprit = Culprit(file=str(problem.file), line=problem.line, change="")
+        yield Rejection(reason=problem.message, responsible=(culprit,))
+    for stale in stale_versions:
+        if not stale.is_refused:
+            continue
+        finding = stale.finding
+        yield Rejection(
+            reason=finding.reason,
+            responsible=(Culprit(file=finding.file, line=finding.line, change="changed", text=finding.text),),
+            consequence="the new cluster configuration has a lower config_version than the current one",
+        )
+
+
+def firewalld_rejections(before: Site, after: Site) -> Iterator[Rejection]:
+    """Yield the new and changed files of firewalld that are not well-formed XML."""
+    old_files: set[tuple[str, str, str]] = set()
+    for folder in before.firewalld:
+        old_files.update((folder.host, file.item, file.text) for file in folder.files)
+    for folder in after.firewalld:
+        for file in folder.files:
+            error = find_syntax_error(file)
+            if error is not None and (folder.host, file.item, file.text) not in old_files:
+                yield Rejection(
+                    title="Firewall rules",
+                    reason=str(error),
+                    responsible=(Culprit(file=file.name, line=error.line, change=""),),
+                    consequence=f"firewalld cannot load {file.name}",
+                )
+
+
+def _invalid_lines(name: str, blame: Blame) -> tuple[Culprit, ...]:
+    """Return the changed lines that make the file ``name`` invalid."""
+
+    def is_involved(file: InputFile) -> bool:
+        return file.name == name
+
+    def is_valid(files: Sequence[InputFile]) -> bool:
+        return not any(is_involved(file) and file.status is FileStatus.INVALID for file in files)
+
+    return blame.find(is_valid, is_involved, _MAX_PARSES)

@@ -1,0 +1,572 @@
+"""The text and JSON reports of ``mcast check-change``."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import asdict, dataclass, replace
+from functools import cached_property
+from itertools import groupby
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.changes.change_check.acceptance import (
+    Acceptance,
+    Doubt,
+    NextStep,
+    is_accepted,
+    list_next_steps,
+    next_step_lines,
+)
+from multicast_harness._internal.changes.change_check.assumption_list import assumption_lines
+from multicast_harness._internal.changes.change_check.blame import Culprit
+from multicast_harness._internal.changes.change_check.check_result import CheckResult
+from multicast_harness._internal.changes.change_check.cluster_check import ClusterComparison
+from multicast_harness._internal.changes.change_check.comparison import (
+    NetworkComparison,
+)
+from multicast_harness._internal.changes.change_check.line_diff import Unverified
+from multicast_harness._internal.changes.change_check.losses import (
+    ConnectivityLoss,
+    IntendedLoss,
+    PossibleLoss,
+    is_intended,
+)
+from multicast_harness._internal.changes.change_check.needs_check import NeedChange, NeedsComparison
+from multicast_harness._internal.changes.change_check.network_report import (
+    comparison_data,
+    comparison_lines,
+    format_pairs,
+    format_subtitle,
+)
+from multicast_harness._internal.changes.change_check.rejections import Rejection
+from multicast_harness._internal.changes.needs.catalogue import QUORUM
+from multicast_harness._internal.changes.needs.delivery import Health
+from multicast_harness._internal.changes.needs.delivery_check import (
+    RESTART_S,
+    Pair,
+)
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.site.vlan_ranges import format_vlans
+from multicast_harness._internal.verdict import Claim, Context, Decision, can_hide_failure, decide
+
+_MAX_RESPONSIBLE = 10
+NEEDS_TITLE = "Needs of the cluster"
+_MAX_CUT_OFF = 5
+_MAX_LISTED = 20
+"""The maximum number of unverified configuration lines that the report lists without ``--all``."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ReportSection:
+    """The section of a ``mcast check-change`` report that covers one VLAN or one set of equivalent VLANs.
+
+    ``title`` never contains text from the input files.
+    """
+
+    title: str
+    lines: tuple[str, ...]
+    is_failed: bool
+    responsible: tuple[Culprit, ...]
+
+
+@dataclass(frozen=True, kw_only=True)
+class ChangeReport:
+    """The result of ``mcast check-change`` after the user's ``--accept`` options have been applied."""
+
+    result: CheckResult
+    unverified: Sequence[Unverified]
+    accepted: Sequence[Unverified]
+    is_strict: bool
+    intended: tuple[IntendedLoss, ...] = ()
+    """The ports and VLANs that may lose connectivity."""
+    accepts_degraded: bool = False
+    requires_healthy: bool = False
+    acceptances: Sequence[Acceptance] = ()
+    """The values of ``--accept``. They have been applied to ``unverified``, but not to the assumptions."""
+    unmatched: tuple[str, ...] = ()
+    """The values of ``--accept`` that match no doubt. They are derived from ``acceptances``, if given."""
+
+    def __post_init__(self) -> None:
+        if self.acceptances:
+            doubts = [*self.accepted, *self.limits]
+            unused = [rule.option for rule in self.acceptances if not any(map(rule.covers, doubts))]
+            object.__setattr__(self, "unmatched", tuple(unused))
+
+    def _is_accepted(self, loss: ConnectivityLoss) -> bool:
+        return is_intended(loss, self.intended) or (self.accepts_degraded and loss.is_lost_redundancy)
+
+    @property
+    def losses(self) -> list[ConnectivityLoss]:
+        """The losses of connectivity that the user has not accepted."""
+        return [loss for loss in self.result.losses if not self._is_accepted(loss)]
+
+    @property
+    def needs(self) -> tuple[NeedChange, ...]:
+        """Each need of the cluster before and after the change."""
+        return () if self.result.needs is None else self.result.needs.changes
+
+    @property
+    def nodes(self) -> tuple[str, ...]:
+        """The nodes of the cluster, if its needs were evaluated."""
+        return () if self.result.needs is None else self.result.needs.nodes
+
+    @property
+    def disables_link(self) -> bool:
+        """Whether a loss of redundancy may be intended. Otherwise, accepting it would hide a mistake."""
+        return self.result.needs is not None and self.result.needs.disables_link
+
+    @property
+    def failed_needs(self) -> list[NeedChange]:
+        """The needs that fail the check, with the outages first."""
+        outages, degraded = [], []
+        for need in self.needs:
+            if need.is_only_listed or not (need.is_faulty and need.is_certain):
+                continue
+            # A fault that exists before the change fails only with --require-healthy.
+            if not (need.is_worse or self.requires_healthy):
+                continue
+            if need.latest.is_outage:
+                outages.append(need)
+            else:
+                degraded.append(need)
+        return outages if self.accepts_degraded else outages + degraded
+
+    @property
+    def _loses_only_redundancy(self) -> bool:
+        """Whether a need is worse than before, but the cluster keeps its quorum and has no outage."""
+        worse = [need for need in self.needs if need.is_worse]
+        keeps_quorum = self.result.needs is not None and self.result.needs.keeps_quorum
+        return keeps_quorum and bool(worse) and not any(need.latest.is_outage for need in worse)
+
+    def _is_tolerated(self, comparison: NetworkComparison) -> bool:
+        """Return whether the loss in a simulation is that of a redundant link, and the user accepts it."""
+        is_link = comparison.network.is_cluster or comparison.network.link is not None
+        return is_link and self.accepts_degraded and self._loses_only_redundancy
+
+    @property
+    def accepted_losses(self) -> list[ConnectivityLoss]:
+        """The losses of connectivity that the user has accepted."""
+        return [loss for loss in self.result.losses if self._is_accepted(loss)]
+
+    @property
+    def unmatched_losses(self) -> list[str]:
+        """The accepted ports and VLANs that lose no connectivity."""
+        possible = [item.loss for item in self.result.unverified if isinstance(item, PossibleLoss)]
+        options = []
+        for entry in self.intended:
+            is_matched = any(entry.is_relevant(loss) for loss in (*self.result.losses, *possible))
+            if not is_matched:
+                options.append(entry.option)
+        return options
+
+    @property
+    def worse(self) -> list[Pair]:
+        """The sender/receiver pairs, across all VLANs, that lose more traffic with the new configuration than
+        with the old configuration.
+
+        A pair appears only once, even if it loses traffic in several simulations.
+        """
+        pairs: list[Pair] = []
+        for comparison in self.result.comparisons:
+            if not self._is_tolerated(comparison):
+                pairs += comparison.worse
+        return list(dict.fromkeys(pairs))
+
+    @property
+    def _cluster_problems(self) -> tuple[str, ...]:
+        cluster = self.result.cluster
+        if cluster is None or (cluster.loses_only_paths and self.accepts_degraded):
+            return ()
+        return cluster.worse
+
+    @cached_property
+    def sections(self) -> tuple[ReportSection, ...]:
+        """The sections of the report: one for each invalid file and one for each simulated VLAN."""
+        sections = [_rejection_section(rejection) for rejection in self.result.rejections]
+        if self.losses:
+            sections.append(_loss_section("Lost connectivity", self.losses, is_failed=True))
+        if self.accepted_losses:
+            title = "Accepted loss of connectivity"
+            sections.append(_loss_section(title, self.accepted_losses, is_failed=False))
+
+        by_vlans: dict[tuple[int, ...], list[NetworkComparison]] = {}
+        for comparison in self.result.comparisons:
+            by_vlans.setdefault(comparison.network.vlans, []).append(comparison)
+        sections += [_vlan_section(comparisons, self._is_tolerated) for comparisons in by_vlans.values()]
+
+        if self.result.cluster is not None:
+            sections.append(_cluster_section(self.result.cluster, is_failed=bool(self._cluster_problems)))
+        if self.result.needs is not None:
+            sections.append(_needs_section(self.result.needs, is_failed=bool(self.failed_needs)))
+        return tuple(sections)
+
+    @property
+    def responsible(self) -> list[Culprit]:
+        """The changed configuration lines that cause the check to fail."""
+        by_place = {}
+        for section in self.sections:
+            if not section.is_failed:
+                continue
+            for culprit in section.responsible:
+                by_place[culprit.file, culprit.line] = culprit
+        return list(by_place.values())
+
+    @property
+    def notes(self) -> list[str]:
+        """Notes that state the scope of the configuration comparison, such as the VLANs that were
+        excluded.
+        """
+        notes = list(self.result.notes)
+        if self.result.skipped_vlans:
+            notes.append(f"Changed, but excluded by --vlan: {format_vlans(self.result.skipped_vlans)}.")
+        return notes
+
+    @property
+    def status(self) -> str:
+        """The result in one word: passed, failed or unverified."""
+        return self.exit_code.name.lower()
+
+    @property
+    def exit_code(self) -> ExitCode:
+        """The exit code of ``mcast check-change``.
+
+        A regression takes precedence over unverified configuration lines.
+        """
+        return self._decision.exit_code
+
+    @cached_property
+    def _decision(self) -> Decision[Doubt]:
+        failures = [section for section in self.sections if section.is_failed]
+        limits = [doubt for doubt in self.limits if not is_accepted(doubt, self.acceptances)]
+        doubts: list[Doubt] = [*self.unverified, *limits]
+        return decide(failures, doubts, self.context)
+
+    @property
+    def context(self) -> Context:
+        """The claim that a pass makes, which determines the assumptions that withhold it."""
+        return Context(Claim.STRICT if self.is_strict else Claim.CHANGE)
+
+    @property
+    def limits(self) -> list[Doubt]:
+        """The uncertain needs and the assumptions, which may withhold a pass like an unverified line."""
+        limits: list[Doubt] = [*self._undecided_needs(), *self.result.assumptions]
+        # Even in strict mode, the harmless assumptions of the needs are only listed.
+        of_needs = self.result.needs.assumptions if self.result.needs else ()
+        limits += [entry for entry in of_needs if can_hide_failure(entry, Context(Claim.CHANGE))]
+        return limits
+
+    def _undecided_needs(self) -> Iterator[Unverified]:
+        """Yield the needs that must be healthy because of ``--require-healthy``, but may not be."""
+        if not self.requires_healthy:
+            return
+        for need in self.needs:
+            if need.after is None or need.is_certain or need.is_only_listed:
+                continue
+            reason = f"the input does not decide whether {need.after.title} is healthy"
+            is_unknown = need.after.health is Health.UNKNOWN
+            code = AssumptionCode.NOT_SIMULATED if is_unknown else AssumptionCode.NODE_PLACEMENT
+            yield Unverified(file="", reason=reason, code=code)
+
+    @property
+    def next_steps(self) -> list[NextStep]:
+        """The steps that turn an unverified result into a verdict. Any other result has none."""
+        decision = self._decision
+        return [] if decision.is_failed else list_next_steps(decision.doubts)
+
+    @property
+    def advice(self) -> str:
+        """The next step after a failure. It is empty for any other result."""
+        if not self._decision.is_failed:
+            return ""
+        advice = "correct the change, and run the command again"
+        if self.failed_needs and self.result.needs is not None and self.result.needs.advice:
+            return f"{advice}; {self.result.needs.advice}"
+        failures = [section for section in self.sections if section.is_failed]
+        if self.losses and len(failures) == 1:
+            advice += f"; if the loss is intended, add {_loss_options(self.losses)}"
+            for step in self._steps_after_losses():
+                advice += f"; also {step.describe()}"
+        return advice
+
+    def _steps_after_losses(self) -> list[NextStep]:
+        """Return the steps that a verdict still requires once all losses are accepted."""
+        intended = (*self.intended, *(IntendedLoss.parse(loss.selector) for loss in self.losses))
+        remaining = [
+            item
+            for item in self.unverified
+            if not (isinstance(item, PossibleLoss) and is_intended(item.loss, intended))
+        ]
+        return replace(self, intended=intended, unverified=remaining).next_steps
+
+    def as_data(self) -> dict[str, object]:
+        """Return the report as a JSON document."""
+        cluster, needs = self.result.cluster, self.result.needs
+        cluster_data = None
+        if cluster is not None:
+            cluster_data = {"worse": list(cluster.worse), "remarks": list(cluster.remarks)}
+        fenced = needs.fenced if needs else ()
+        need_assumptions = needs.assumptions if needs else ()
+        return {
+            "status": self.status,
+            "responsible": [asdict(line) for line in self.responsible],
+            "invalid": [rejection.reason for rejection in self.result.rejections],
+            "losses": [asdict(loss) for loss in self.losses],
+            "accepted_losses": [asdict(loss) for loss in self.accepted_losses],
+            "networks": [comparison_data(comparison) for comparison in self.result.comparisons],
+            "cluster": cluster_data,
+            "needs": [need.as_data() for need in self.needs],
+            "fenced": list(fenced),
+            "need_assumptions": [assumption.as_data() for assumption in need_assumptions],
+            "unverified": [asdict(item) for item in self.unverified],
+            "accepted": [asdict(item) for item in self.accepted],
+            "next_steps": [step.as_data() for step in self.next_steps],
+            "advice": self.advice,
+            "skipped_vlans": list(self.result.skipped_vlans),
+            "notes": list(self.result.notes),
+            "assumptions": [assumption.as_data() for assumption in self.result.assumptions],
+        }
+
+    def _listed_assumptions(self) -> list[Assumption]:
+        """Return the assumptions, except for those about a harmless setting on a responsible line."""
+        blamed = {(culprit.file, culprit.line) for culprit in self.responsible if culprit.line}
+        return [
+            entry
+            for entry in self.result.assumptions
+            if entry.code is not AssumptionCode.CHANGE_OUT_OF_SCOPE or (entry.file, entry.line) not in blamed
+        ]
+
+    def lines(self, *, show_all: bool) -> Iterator[str]:
+        """Yield the text report. Its last line is the verdict."""
+        for section in self.sections:
+            yield f"{section.title}:"
+            yield from (f"  {line}" for line in section.lines)
+            yield ""
+        has_results = any(section.title != NEEDS_TITLE for section in self.sections)
+        if has_results and self.unverified:
+            yield "The changes that were not evaluated could cause loss that these results do not show."
+        yield from self.notes
+        yield from assumption_lines(self._listed_assumptions(), self.nodes, show_all=show_all)
+        yield from _listing("Accepted without evaluation:", self.accepted, show_all=show_all)
+        yield from _listing("Not evaluated:", self.unverified, show_all=show_all)
+        if len(self._decision.doubts) > 1:  # The verdict has the step for a single doubt.
+            yield from next_step_lines(self.next_steps, show_all=show_all)
+        if self.advice:
+            yield f"Next step: {self.advice}"
+        yield self.verdict
+
+    @property
+    def verdict(self) -> str:  # noqa: PLR0911  one return per result
+        """The overall result of the configuration change check, as one line of text."""
+        if self.result.rejections:
+            return f"FAILED: {self.result.rejections[0].consequence}"
+        if verdict := self._need_verdict():
+            return verdict
+        if self.worse:
+            pairs = format_pairs(self.worse)
+            return f"FAILED: more traffic is lost after the change: {pairs}{self._restart_clause}"
+        if self._cluster_problems:
+            return f"FAILED: {self._cluster_problems[0]}"
+        for comparison in self.result.comparisons:
+            if comparison.fences_node and comparison.fencing is not None:
+                return f"FAILED: {comparison.fencing.node} would be fenced while the change is applied"
+        if self.losses:
+            return _loss_verdict(self.losses)
+        if verdict := self._unverified_verdict():
+            return verdict
+        return self._passed_verdict() + self.condition
+
+    @property
+    def condition(self) -> str:
+        """The clauses that restrict a pass, for an unknown switch or a tolerated loss. May be empty."""
+        clauses = ""
+        if any(comparison.needs_flooding for comparison in self.result.comparisons):
+            clauses += "; this assumes that the switch, which is not in the input, does not snoop"
+        for switch, outage_s in self._tolerated_outages().items():
+            clauses += (
+                f"; however, a later restart of {switch} would interrupt traffic for about {outage_s:.0f} s, "
+                "which is longer than today"
+            )
+        return clauses
+
+    def _tolerated_outages(self) -> dict[str, float]:
+        """Return the longest tolerated outage after the restart of each switch."""
+        longest_s: dict[str, float] = {}
+        for comparison in self.result.comparisons:
+            for difference in comparison.differences:
+                switch = difference.planned.restarted
+                for loss in difference.tolerated.values():
+                    longest_s[switch] = max(longest_s.get(switch, 0.0), loss.last_at_s - RESTART_S)
+        return longest_s
+
+    @property
+    def _restart_clause(self) -> str:
+        """The clause that names the restarted switch, if every regression requires a restart."""
+        regressions = []
+        for comparison in self.result.comparisons:
+            if not self._is_tolerated(comparison):
+                regressions += [difference for difference in comparison.differences if difference.worse]
+        if all(regression.planned.restarted for regression in regressions):
+            return f", after a restart of {regressions[0].planned.restarted}"
+        return ""
+
+    def _unverified_verdict(self) -> str:
+        if not self.next_steps:
+            return ""
+        first, *others = self._decision.doubts
+        next_step = self.next_steps[0].describe()
+        if self.unverified and first.code is None:
+            count = len(self.unverified)
+            changes = "1 change was" if count == 1 else f"{count} changes were"
+            if count > 1:
+                next_step = "review and then accept with --accept FILE:LINE for each change"
+            return f"UNVERIFIED: {changes} not evaluated; {next_step}"
+        if self.is_strict and isinstance(first, Assumption):
+            problem = "no traffic is lost, but the result depends on assumptions and --strict is set"
+        else:
+            problem = f"{first.reason} (and {len(others)} more)" if others else first.reason
+        return f"UNVERIFIED: {problem}; {next_step}"
+
+    def _passed_verdict(self) -> str:
+        for need in self.needs:
+            if need.is_faulty:
+                return _remaining_fault(need)
+        if self.accepted_losses:
+            return "PASSED: no host loses traffic, apart from the accepted losses"
+        if self.result.comparisons or self.result.cluster is not None:
+            return "PASSED: no host loses traffic that it receives today"
+        qualifier = "other change" if self.accepted else "change"
+        return f"PASSED: no {qualifier} removes a path that a host may use"
+
+    def _need_verdict(self) -> str:
+        """Return the verdict for the most serious need that fails, or an empty string."""
+        if not self.failed_needs:
+            return ""
+        need = self.failed_needs[0]
+        result = need.latest
+        if result.name == QUORUM:
+            state = result.reason if need.is_worse else f"the fault remains: {result.reason}"
+            if self.result.needs is not None and self.result.needs.cause:
+                state += f" ({self.result.needs.cause})"
+        else:
+            verb = "is" if need.is_worse else "is still"
+            state = f"{result.title} {verb} {result.health}: {result.reason}"
+        if result.is_outage or need.before is None or not self.disables_link:
+            return f"FAILED: {state}"
+        return f"FAILED: {state}; no node loses quorum, so --accept-degraded accepts this loss of redundancy"
+
+
+def _loss_verdict(losses: Sequence[ConnectivityLoss]) -> str:
+    first, *more = losses
+    others = f" (and {len(more)} more)" if more else ""
+    return f"FAILED: {first.reason}{others}; if this is intended, accept it with {_loss_options(losses)}"
+
+
+def _loss_options(losses: Sequence[ConnectivityLoss]) -> str:
+    selectors = list(dict.fromkeys(loss.selector for loss in losses))
+    options = " ".join(f"--accept-loss {shlex.quote(name)}" for name in selectors[:_MAX_LISTED])
+    return f"{options}, and so on" if len(selectors) > _MAX_LISTED else options
+
+
+def _remaining_fault(need: NeedChange) -> str:
+    result = need.latest
+    if need.is_worse:
+        return f"PASSED: no node loses quorum, but {result.title} is {result.health}, as accepted"
+    fault = f"{result.title} is still {result.health} ({result.reason})"
+    hint = "" if need.is_only_listed else "; --require-healthy makes this a failure"
+    return f"PASSED: nothing gets worse, but {fault}{hint}"
+
+
+def location(item: Unverified | Culprit) -> str:
+    """Return ``file:line``, or the file name for a problem with a whole file."""
+    return f"{item.file}:{item.line}" if item.line else item.file
+
+
+def describe_change(item: Unverified | Culprit) -> str:
+    """Format a changed configuration line with its location, the type of change and the text of the line."""
+    return ": ".join(filter(None, (location(item), item.change, item.text)))
+
+
+def _responsible_lines(responsible: Sequence[Culprit]) -> Iterator[str]:
+    yield from (f"responsible: {describe_change(line)}" for line in responsible[:_MAX_RESPONSIBLE])
+    if len(responsible) > _MAX_RESPONSIBLE:
+        yield f"responsible: {len(responsible) - _MAX_RESPONSIBLE} more lines; use --json to list them"
+
+
+def _listing(title: str, items: Sequence[Unverified], *, show_all: bool) -> Iterator[str]:
+    if not items:
+        return
+    yield title
+    shown = items if show_all else items[:_MAX_LISTED]
+    # Consecutive changes with the same reason share one line for it.
+    for reason, group in groupby(shown, key=lambda item: item.reason):
+        places = [place for place in map(describe_change, group) if place]
+        yield from (f"  {place}" for place in places)
+        yield f"      {reason}" if places else f"  {reason}"
+    if len(shown) < len(items):
+        yield f"  and {len(items) - len(shown)} more; use --all to list them"
+
+
+def _rejection_section(rejection: Rejection) -> ReportSection:
+    lines = (f"invalid: {rejection.reason}", *_responsible_lines(rejection.responsible))
+    return ReportSection(
+        title=rejection.title, lines=lines, is_failed=True, responsible=rejection.responsible
+    )
+
+
+def _cluster_section(cluster: ClusterComparison, *, is_failed: bool) -> ReportSection:
+    lines = [f"worse: {problem}" for problem in cluster.worse]
+    lines += cluster.remarks
+    lines += _responsible_lines(cluster.responsible)
+    title = "Cluster links and quorum"
+    return ReportSection(
+        title=title, lines=tuple(lines), is_failed=is_failed, responsible=cluster.responsible
+    )
+
+
+def _needs_section(needs: NeedsComparison, *, is_failed: bool) -> ReportSection:
+    lines = [str(change) for change in needs.changes]
+    lines += [f"assumption: {assumption.reason}" for assumption in needs.assumptions]
+    return ReportSection(title=NEEDS_TITLE, lines=tuple(lines), is_failed=is_failed, responsible=())
+
+
+def _loss_section(title: str, losses: Sequence[ConnectivityLoss], *, is_failed: bool) -> ReportSection:
+    lines = []
+    for loss in losses[:_MAX_LISTED]:
+        lines.append(loss.reason)
+        if loss.cut_off:
+            names = ", ".join(loss.cut_off[:_MAX_CUT_OFF])
+            if len(loss.cut_off) > _MAX_CUT_OFF:
+                names += f" and {len(loss.cut_off) - _MAX_CUT_OFF} more"
+            lines.append(f"  cut off: {names}")
+        lines += (f"  {line}" for line in _responsible_lines(loss.responsible))
+    if len(losses) > _MAX_LISTED:
+        lines.append(f"and {len(losses) - _MAX_LISTED} more; use --json to list them")
+    responsible = _distinct_culprits(losses) if is_failed else ()
+    return ReportSection(title=title, lines=tuple(lines), is_failed=is_failed, responsible=responsible)
+
+
+def _distinct_culprits(results: Sequence[ConnectivityLoss | NetworkComparison]) -> tuple[Culprit, ...]:
+    culprits: list[Culprit] = []
+    for result in results:
+        culprits += result.responsible
+    return tuple(dict.fromkeys(culprits))
+
+
+def _vlan_section(
+    comparisons: Sequence[NetworkComparison], is_tolerated: Callable[[NetworkComparison], bool]
+) -> ReportSection:
+    """Combine the simulations of one VLAN, which may carry several corosync links as well as other hosts."""
+    first, *others = comparisons
+    title = format_vlans(first.network.vlans)
+    if first.network.is_cluster:
+        title += " (cluster)"
+    lines = list(comparison_lines(first))
+    for comparison in others:
+        lines.append(f"{format_subtitle(comparison.network, first.network)}:")
+        lines += (f"  {line}" for line in comparison_lines(comparison))
+    responsible = _distinct_culprits(comparisons)
+    lines += _responsible_lines(responsible)
+
+    has_regression = any(comparison.worse and not is_tolerated(comparison) for comparison in comparisons)
+    is_failed = has_regression or any(comparison.fences_node for comparison in comparisons)
+    return ReportSection(title=title, lines=tuple(lines), is_failed=is_failed, responsible=responsible)

@@ -1,0 +1,99 @@
+"""Recognise the simulations that could hide the effect of a changed multicast setting."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionKind, AssumptionTopic
+from multicast_harness._internal.changes.change_check.comparison import NetworkComparison
+from multicast_harness._internal.changes.change_check.inventory import Inventory
+from multicast_harness._internal.changes.change_check.line_diff import SettingChange
+from multicast_harness._internal.changes.change_check.network_models import SimulatedNetwork
+from multicast_harness._internal.ingest.draft.model import Draft
+from multicast_harness._internal.site.devices import vlan_subject
+
+
+def why_inconclusive(
+    comparison: NetworkComparison,
+    changes: Sequence[SettingChange],
+    inventory: Inventory,
+    *,
+    shares_queriers: bool,
+) -> str:
+    """Return why a simulation without regressions does not verify some changes, or "" if it does.
+
+    ``shares_queriers`` is true if a querier in one VLAN can affect the others.
+    """
+    network = comparison.network
+    # An existing loss in this network cannot mask the effect of changes that name only other VLANs.
+    other_vlans = [vlan for vlan in inventory.endpoints if vlan not in network.vlans]
+    other_subjects = {vlan_subject(vlan) for vlan in other_vlans}
+    changes_only_other_vlans = all(_applies_only_to(change, other_subjects) for change in changes)
+    may_be_affected = network.is_cluster or shares_queriers or not changes_only_other_vlans
+    if comparison.is_blind and may_be_affected:
+        return "already loses multicast in the model before the change, which could mask a regression"
+    endpoints = inventory.endpoints.get(network.vlans[0], ())
+    has_trunk = any(port.is_trunk for _, port in endpoints)
+    if network.loses_querier and has_trunk:
+        return "loses its last querier, and switches or bridges behind its trunks may depend on it"
+    if guess := network.guessed_link:
+        return (
+            f"may depend on the guessed link between {' and '.join(guess.between)}; state the cabling "
+            "with port descriptions, a neighbour table or a cabling file"
+        )
+    return ""
+
+
+def _applies_only_to(change: SettingChange, subjects: set[str]) -> bool:
+    """Return whether a setting is limited to some VLANs or ports. A global setting has no subjects."""
+    return bool(change.setting.subjects) and subjects.issuperset(change.setting.subjects)
+
+
+def has_real_workload(comparisons: Sequence[NetworkComparison], inventory: Inventory) -> bool:
+    """Return whether the cluster's real traffic was simulated conclusively, before and after the change."""
+    of_cluster = [comparison for comparison in comparisons if comparison.network.is_cluster]
+    if not of_cluster:
+        return False
+    cluster = of_cluster[0]
+    if cluster.is_blind or cluster.needs_flooding:
+        return False  # an existing loss could mask a new one, or the result depends on an unknown switch
+    if inventory.is_routed:
+        return False  # traffic between subnets is not checked
+    network = cluster.network
+    if not network.evaluates_connectivity:
+        return False  # a filter that disconnects the nodes would go unnoticed
+    if not (network.today.workload.transport and network.planned.workload.transport):
+        return False  # the traffic was generic
+    return not _multicast_controls(network.planned.draft)
+
+
+def find_obstacles(
+    networks: Sequence[SimulatedNetwork], cluster: Draft, host_files: Collection[str], *, is_unicast: bool
+) -> list[Assumption]:
+    """Return the assumptions on which the effect of a changed multicast setting may depend.
+
+    ``cluster`` is the draft of the cluster after the change. ``is_unicast`` is true if it needs no multicast.
+    """
+    with_multicast = networks
+    if is_unicast:
+        with_multicast = [network for network in networks if not network.is_cluster]
+    obstacles: list[Assumption] = []
+    is_multicast_used = bool(with_multicast) or not is_unicast
+    if is_multicast_used:
+        for assumption in cluster.assumptions:
+            is_about_host = assumption.file in host_files
+            if is_about_host and assumption.kind is AssumptionKind.STAND_IN:
+                obstacles.append(assumption)
+    for network in with_multicast:
+        obstacles += _multicast_controls(network.planned.draft)
+    return obstacles
+
+
+def are_fully_modelled(files: Collection[str], cluster: Draft) -> bool:
+    """Return whether the draft of the cluster's network needs no assumption about any of some files."""
+    return not any(assumption.file in files for assumption in cluster.assumptions)
+
+
+def _multicast_controls(draft: Draft) -> list[Assumption]:
+    """Return the ignored filters and IGMP settings that the queries and reports of a network cross."""
+    return [entry for entry in draft.assumptions if entry.has_topic(AssumptionTopic.MULTICAST_CONTROL)]

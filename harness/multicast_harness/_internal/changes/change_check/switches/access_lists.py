@@ -1,0 +1,184 @@
+"""Find the traffic that a change to an access list starts to drop."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from ipaddress import ip_network
+
+from multicast_harness._internal.changes.change_check.line_diff import SettingChange
+from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss
+from multicast_harness._internal.changes.change_check.switches.change import SwitchChange
+from multicast_harness._internal.changes.change_check.switches.loss_findings import Finding
+from multicast_harness._internal.changes.change_check.switches.service_ports import (
+    CLIENT_PORTS,
+    CLUSTER_TCP_PORTS,
+    CLUSTER_UDP_PORTS,
+)
+from multicast_harness._internal.net.protocols.firewall.conditions import Field
+from multicast_harness._internal.net.protocols.firewall.packet_sets import TooComplexError, describe_packet
+from multicast_harness._internal.site.access_lists import (
+    denies,
+    matched_packets,
+    matches_everything,
+    newly_denied,
+)
+from multicast_harness._internal.site.devices import AclEntry, Port, RoutedInterface
+
+_PERMIT_ALL = AclEntry(action="permit")
+_ALL_PORTS = (0, 65535)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class StricterList:
+    """An access list of an interface that denies packets which were permitted before the change."""
+
+    interface: Port | RoutedInterface
+    old: Sequence[AclEntry]
+    new: Sequence[AclEntry]
+    changes: Sequence[SettingChange]
+    example: str = ""
+    """A packet that is now denied. It is empty if the lists are too complex to compare."""
+    limit: str = ""
+    """The limit that the comparison has reached, if any."""
+    deny_line: int = 0
+    """The line of the entry that denies the packet. It is responsible if the entries are only reordered."""
+    withdraws_permit: bool = False
+    """Whether the packet had a permit entry, such as one for a server, that no longer applies."""
+
+    def findings(self, switch: SwitchChange, hint: str = "") -> Iterator[Finding]:
+        """Yield a loss if the list withdraws a permit entry, and otherwise the unverified lines.
+
+        A specific permit entry shows that hosts may send such traffic. Nothing shows this for traffic that
+        passed only because no entry denied it.
+        """
+        name = self.interface.name
+        if self.withdraws_permit:
+            # If no line has changed, the entries are only reordered.
+            responsible = switch.culprits(self.changes) if self.changes else (switch.moved(self.deny_line),)
+            yield ConnectivityLoss(
+                device=switch.name,
+                port=name,
+                reason=f"the access list of {name} on {switch.name} no longer permits {self.example}",
+                responsible=responsible,
+            )
+        elif self.limit:
+            size = f"the access list of {name} has {len(self.new):,} entries"
+            yield from switch.unverified(self.changes, f"{size}, and comparing it needs {self.limit}")
+        else:
+            example = f", such as {self.example}" if self.example else ""
+            reason = f"the access list of {name} may drop traffic that is not simulated{example}{hint}"
+            yield from switch.unverified(self.changes, reason)
+
+    @property
+    def keeps_other_traffic(self) -> bool:
+        """Whether the change leaves the cluster's traffic that is not simulated unaffected.
+
+        The comparison ignores entries for IGMP, for multicast, and for ports that no other service uses.
+        """
+        before = list(_general_entries(self.old))
+        after = list(_general_entries(self.new))
+        permits_everything = _PERMIT_ALL in after and all(entry.action == "permit" for entry in after)
+        return before == after or permits_everything
+
+
+def stricter_lists(
+    switch: SwitchChange, before: Port | RoutedInterface, after: Port | RoutedInterface
+) -> Iterator[StricterList]:
+    """Yield the inbound and the outbound access list of an interface, if they deny more than before."""
+    for direction in ("acl_in", "acl_out"):
+        stricter = _compare_lists(switch, before, after, direction)
+        if stricter is not None:
+            yield stricter
+
+
+def _compare_lists(
+    switch: SwitchChange, before: Port | RoutedInterface, after: Port | RoutedInterface, direction: str
+) -> StricterList | None:
+    """Compare the access lists of an interface in one direction. Return None if no more is denied."""
+    # An interface without a list, or with an undefined list, permits everything.
+    old_entries = switch.old.acls.get(getattr(before, direction), (_PERMIT_ALL,))
+    new_entries = switch.new.acls.get(getattr(after, direction), (_PERMIT_ALL,))
+    binding_changes = switch.lines_setting([before], [after], (direction,))
+    old_lines = [entry.line for entry in old_entries]
+    new_lines = [entry.line for entry in new_entries]
+    entry_changes = switch.lines_at(old_lines, new_lines)
+    stricter = StricterList(
+        interface=before, old=old_entries, new=new_entries, changes=binding_changes + entry_changes
+    )
+    try:
+        denied = list(newly_denied(old_entries, new_entries))
+    except TooComplexError as error:
+        return replace(stricter, limit=str(error))
+    if not denied:
+        return None
+
+    withdrawn = [denial for denial in denied if _is_withdrawn(denial.permit, new_entries)]
+    # If the entries that decide on a withdrawn packet have changed, no other entry is responsible.
+    permit_lines = {denial.permit.line for denial in withdrawn}
+    deny_lines = {denial.deny.line for denial in withdrawn}
+    deciding_changes = switch.lines_at(permit_lines, deny_lines)
+    if deciding_changes:
+        stricter = replace(stricter, changes=binding_changes + deciding_changes)
+
+    # The implicit deny has line number 0. It is the best example, because the author may have overlooked it.
+    candidates = withdrawn or denied
+    first_denial = min(candidates, key=lambda denial: denial.deny.line)
+    example = describe_packet(first_denial.packets)
+    if not first_denial.deny.line:
+        example += " (implicit deny)"
+    return replace(
+        stricter, example=example, deny_line=first_denial.deny.line, withdraws_permit=bool(withdrawn)
+    )
+
+
+def _is_withdrawn(permit: AclEntry, new: Sequence[AclEntry]) -> bool:
+    """Return whether a new list denies all packets of a permit entry, or lacks a specific entry."""
+    if denies(new, matched_packets(permit)):
+        return True
+    is_specific = not matches_everything(permit)
+    return is_specific and permit not in new
+
+
+def _general_entries(entries: Sequence[AclEntry]) -> Iterator[AclEntry]:
+    """Yield the entries that may match cluster traffic which is not simulated, such as storage traffic."""
+    for entry in entries:
+        is_multicast = bool(entry.destination) and ip_network(entry.destination, strict=False).is_multicast
+        is_simulated = is_multicast or entry.protocol == "igmp"
+        if not is_simulated and not _is_unrelated_udp(entry) and not _is_unrelated_tcp(entry):
+            yield entry
+
+
+def _is_unrelated_udp(entry: AclEntry) -> bool:
+    """Return whether a UDP entry matches neither requests nor replies of a service such as DNS or NFS."""
+    if entry.protocol != "udp":
+        return False
+    packets = matched_packets(entry)
+    sources = packets.get(Field.SOURCE_PORT, _ALL_PORTS)
+    destinations = packets.get(Field.DESTINATION_PORT, _ALL_PORTS)
+    from_service = _includes_udp_service(sources)
+    to_service = _includes_udp_service(destinations)
+    # Tunnels and NTP can use the port of the service at both ends.
+    matches_requests = to_service and (from_service or _includes_client(sources))
+    matches_replies = from_service and _includes_client(destinations)
+    return not matches_requests and not matches_replies
+
+
+def _includes_udp_service(ports: tuple[int, int]) -> bool:
+    first, last = ports
+    return any(first <= port <= last for port in CLUSTER_UDP_PORTS)
+
+
+def _includes_client(ports: tuple[int, int]) -> bool:
+    first, last = ports
+    first_client, last_client = CLIENT_PORTS
+    return first <= last_client and last >= first_client
+
+
+def _is_unrelated_tcp(entry: AclEntry) -> bool:
+    """Return whether an entry matches a single TCP port, which no cluster service uses."""
+    if entry.protocol != "tcp":
+        return False
+    first_port, _, last_port = entry.destination_ports.partition("-")
+    is_one_port = first_port.isdecimal() and last_port in {"", first_port}
+    return is_one_port and int(first_port) not in CLUSTER_TCP_PORTS

@@ -1,0 +1,469 @@
+"""Evaluate the changed switch statements that the device model does not store, by the table of effects."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Collection, Iterator
+from functools import cached_property
+from ipaddress import IPv4Network
+
+from multicast_harness._internal.assumptions import AssumptionTopic
+from multicast_harness._internal.changes.change_check.line_diff import SettingChange
+from multicast_harness._internal.changes.change_check.switches.change import SwitchChange
+from multicast_harness._internal.changes.change_check.switches.idle_subjects import (
+    disabled_subjects,
+    idle_subjects,
+)
+from multicast_harness._internal.changes.change_check.switches.loss_findings import Finding
+from multicast_harness._internal.changes.change_check.switches.route_changes import RouteChanges
+from multicast_harness._internal.changes.change_check.switches.routeros_filters import is_filter_rule
+from multicast_harness._internal.changes.change_check.switches.routeros_items import (
+    is_firewall_rule,
+    list_name,
+    list_users,
+    without_kept_properties,
+)
+from multicast_harness._internal.changes.change_check.switches.routeros_scripts import RouterOsScripts
+from multicast_harness._internal.changes.change_check.switches.routes import (
+    destination_of,
+)
+from multicast_harness._internal.changes.change_check.switches.spanning_tree import (
+    WHOLE_SWITCH,
+    ports_of,
+    scopes,
+    statements,
+)
+from multicast_harness._internal.ingest.configs.base.classify import (
+    breaks_any,
+    defined_names,
+    is_negated,
+    nat_list,
+    rule_for,
+    virtual_address,
+)
+from multicast_harness._internal.ingest.configs.base.line_rules import (
+    INDEPENDENT_OBJECTS,
+    Effect,
+    Impact,
+    Rule,
+)
+from multicast_harness._internal.ingest.configs.base.setting_effects.routing import CONVERGENCE
+from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
+
+_HARMFUL_IF_CHANGED = frozenset({Effect.INTERRUPTS, Effect.ROUTES})
+_HARMFUL_IF_ADDED = _HARMFUL_IF_CHANGED | {Effect.RESTRICTS, Effect.LIMITS, Effect.FILTERS_BPDUS}
+_HARMFUL_IF_REMOVED = _HARMFUL_IF_CHANGED | {Effect.ENABLES, Effect.RUNS_SPANNING_TREE}
+_HARMFUL_IF_NARROWED = _HARMFUL_IF_REMOVED | {Effect.SERVES}
+_FOR_HOST_PORTS = frozenset({Effect.MARKS_EDGE, Effect.BLOCKS_BPDUS, Effect.STOPS_NEGOTIATION})
+"""The effects that are harmless on a port to a host, but may block a port to a switch."""
+_ALLOWS_LOOP = frozenset({Effect.FILTERS_BPDUS, Effect.RUNS_SPANNING_TREE})
+_SAFE_ROUTING = frozenset({Effect.TUNES, Effect.ENABLES, Effect.RESTRICTS})
+"""The effects of routing statements that can be accepted even if the traffic of a VLAN is routed."""
+_MIRROR_PORT = re.compile(r"destination (?:interface )?[^\s,]+$")
+"""Matches the destination of a mirror session if it is a single port."""
+_NO_PATH_REMOVED = "this change is not simulated, because it cannot remove a path"
+_NO_BPDUS = "the hosts on access ports are assumed to send no BPDUs"
+
+
+class UnstoredSettings:
+    """Decides for each changed statement whether its effect can remove a path.
+
+    ``underlay`` returns the networks on which VXLAN tunnels may depend.
+    """
+
+    def __init__(self, switch: SwitchChange, underlay: Callable[[], Collection[IPv4Network]]) -> None:
+        self._switch = switch
+        self._routes = RouteChanges(switch, underlay)
+        changes = [change for change in switch.pair.changes if not change.setting.is_stored]
+        self._changes = without_kept_properties(changes)
+
+    def findings(self) -> Iterator[Finding]:
+        """Yield the statements that remove a path or may remove one, and the others as assumptions."""
+        for change in self._changes:
+            if is_filter_rule(change):
+                continue  # ``routeros_firewall_findings`` evaluates these rules.
+            rule = rule_for(change.setting.clause)
+            if not self._is_irrelevant(change, rule):
+                yield self._finding(change, rule)
+
+    def _finding(self, change: SettingChange, rule: Rule | None) -> Finding:
+        """Evaluate one statement. The special cases take precedence over the table of effects."""
+        if self._is_harmless(change):
+            return change.unverified(_NO_PATH_REMOVED).out_of_scope()
+        side_effect = self._side_effect(change)
+        if side_effect:
+            return change.unverified(side_effect)
+        if rule is not None:
+            finding = self._service_finding(change, rule)
+            if finding is not None:
+                return finding
+        return self._effect_finding(change, rule)
+
+    def _is_harmless(self, change: SettingChange) -> bool:
+        """Return whether a statement cannot remove a path, whatever its rule in the table of effects is."""
+        return (
+            self._configures_new_object(change)
+            or self._is_harmless_script(change)
+            or self._is_harmless_list_entry(change)
+        )
+
+    def _side_effect(self, change: SettingChange) -> str:
+        """Return how a statement can harm another setting or device, or an empty string."""
+        if self._breaks_other_feature(change):
+            return "another setting of the switch stops working after this change"
+        if change.kind == "added" and self._takes_address(change):
+            return "another device has this address"
+        if change.kind == "removed" and not self._nat_lists.isdisjoint(defined_names(change.setting.clause)):
+            return "this list selects traffic for NAT, so other packets may be translated"
+        return ""
+
+    def _service_finding(self, change: SettingChange, rule: Rule) -> Finding | None:
+        """Evaluate a static route or a withdrawn service. Return None if the table of effects decides."""
+        if rule.effect is Effect.SERVES:
+            if risk := self._routes.risk(change):
+                return risk
+            if self._routes.is_unrelated(change):
+                return change.routed(affects_cluster=False)
+        if self._is_withdrawn(change, rule):
+            return change.unverified("a route or service is removed, and hosts may depend on it")
+        return None
+
+    def _effect_finding(self, change: SettingChange, rule: Rule | None) -> Finding:
+        """Evaluate a statement by its rule in the table of effects. Without a rule, it may be harmful."""
+        interrupts = rule is not None and rule.effect is Effect.INTERRUPTS
+        if _concerns_routing(change, rule) and not interrupts:
+            return change.routed(affects_cluster=self._may_remove_route(change, rule))
+        if rule is None:
+            return change.unverified()
+        if self._may_remove_path(change, rule):
+            reason = change.setting.note or rule.reason
+            return change.unverified(reason)
+        adds_guard = rule.effect is Effect.BLOCKS_BPDUS and _is_turned_on(change)
+        assumption = _NO_BPDUS if adds_guard else _NO_PATH_REMOVED
+        return change.unverified(assumption).out_of_scope()
+
+    def _is_irrelevant(self, change: SettingChange, rule: Rule | None) -> bool:
+        """Return whether a statement cannot affect the traffic that the switch forwards today."""
+        setting = change.setting
+        if rule is not None:
+            if rule.impact is Impact.NONE and setting.impact is Impact.NONE:
+                return True
+            if change.kind == "moved" and not _is_filter(change, rule):
+                return True  # only the order of filters matters
+        subjects = self._subjects(change, rule)
+        if not subjects:
+            return False  # The statement applies to the whole switch.
+        if subjects.issubset(self._disabled):
+            return True
+        # An idle port can still close a loop, and an unknown statement may have any effect.
+        is_known = bool(setting.note) or rule is not None
+        may_allow_loop = rule is not None and rule.effect in _ALLOWS_LOOP
+        return is_known and not may_allow_loop and subjects.issubset(self._idle)
+
+    def _subjects(self, change: SettingChange, rule: Rule | None) -> set[str]:
+        """Return the ports and VLANs to which the effect of a statement is confined, if there are any."""
+        setting = change.setting
+        if setting.subjects or rule is None:
+            return set(setting.subjects)
+        # Some global statements concern only the ports that they name.
+        if rule.impact is Impact.ON_CHANGE or _MIRROR_PORT.search(setting.clause.text):
+            return ports_of(self._switch.old, setting.clause, ())
+        return set()
+
+    def _configures_new_object(self, change: SettingChange) -> bool:
+        """Return whether a statement belongs to an object that the old configuration does not mention."""
+        if change.kind != "added":
+            return False
+        statement = str(change.setting.clause).lower()
+        for pattern in INDEPENDENT_OBJECTS:
+            match = pattern.match(statement)
+            if match is None:
+                continue
+            object_name = match[1]
+            if f" {object_name} " not in self._old_text:
+                return True
+        return False
+
+    def _takes_address(self, change: SettingChange) -> bool:
+        """Return whether a virtual gateway gets the address of a host, a next hop or a server."""
+        address = virtual_address(change.setting.clause)
+        if not address:
+            return False
+        return address in self._routes.new.peers or address in self._switch.inventory.host_addresses
+
+    def _is_harmless_script(self, change: SettingChange) -> bool:
+        """Return whether a statement belongs to a RouterOS script that cannot remove a path."""
+        if self._switch.old.platform != "routeros":
+            return False
+        old_scripts, new_scripts = self._scripts
+        scripts = old_scripts if change.kind == "removed" else new_scripts
+        return scripts.is_harmless(change.setting.clause)
+
+    def _may_remove_route(self, change: SettingChange, rule: Rule | None) -> bool:
+        """Return whether a routing statement can remove a path that is being checked."""
+        inventory = self._switch.inventory
+        if not inventory.is_routed and inventory.only_vlan is not None:
+            return False  # The traffic within the selected VLAN crosses no router.
+        if rule is None:
+            return True
+        is_safe_if_routed = rule.effect in _SAFE_ROUTING and rule is not CONVERGENCE
+        if inventory.is_routed and not is_safe_if_routed:
+            return True
+        return self._may_remove_path(change, rule)
+
+    def _is_harmless_list_entry(self, change: SettingChange) -> bool:
+        """Return whether a RouterOS list gains or loses an entry in a way that all its users tolerate.
+
+        An additional entry extends each rule that refers to the list, like an additional rule of that kind.
+        """
+        pair = self._switch.pair
+        version = pair.old if change.kind == "removed" else pair.new
+        name = list_name(version.ledger, change.setting)
+        if name is None:
+            return False
+        for clause, is_excluded in list_users(pair.old, name):
+            rule = rule_for(clause)
+            # A rule that excludes the list matches more traffic if the list loses an entry.
+            is_extended = _is_turned_on(change) != is_excluded
+            harmful_effects = _HARMFUL_IF_ADDED if is_extended else _HARMFUL_IF_NARROWED
+            if rule is None or rule.effect in harmful_effects:
+                return False
+        return True
+
+    def _may_remove_path(self, change: SettingChange, rule: Rule) -> bool:
+        """Return whether adding, removing or moving a statement can remove a path, given its rule."""
+        effect = rule.effect
+        # A statement without an effect gets here only if another one depends on it. For example, a RADIUS
+        # server has an impact if ports authenticate.
+        if change.kind == "moved" or effect is Effect.NONE:
+            return True
+        if effect is Effect.RUNS_SPANNING_TREE and self._is_replaced(change, rule):
+            return False  # Another variant of the spanning tree takes over.
+        if effect is Effect.ENABLES and self._is_extended(change):
+            return False
+        if _is_turned_on(change):
+            return self._is_harmful_addition(change, rule)
+        return self._is_harmful_removal(change, rule)
+
+    def _is_harmful_addition(self, change: SettingChange, rule: Rule) -> bool:
+        if rule.effect in _FOR_HOST_PORTS:
+            return self._may_block_switch(change, rule.effect)
+        return rule.effect in _HARMFUL_IF_ADDED or self._is_harmful_list_entry(change, rule)
+
+    def _is_harmful_removal(self, change: SettingChange, rule: Rule) -> bool:
+        if rule.effect is Effect.LIMITS:
+            # A feature that loses only some of its statements can become stricter.
+            return self._remains(change, rule)
+        return rule.effect in _HARMFUL_IF_REMOVED
+
+    def _is_harmful_list_entry(self, change: SettingChange, rule: Rule) -> bool:
+        """Return whether an added statement extends a list in which a permit entry can remove a path."""
+        list_names = defined_names(change.setting.clause)
+        if rule.impact is Impact.ROUTING:
+            return any(name in self._denied_lists for name in list_names)
+        if not list_names:
+            return False
+        only_permits_more = any(name in self._filter_lists for name in list_names)
+        return not only_permits_more
+
+    def _is_replaced(self, change: SettingChange, rule: Rule) -> bool:
+        """Return whether the change adds another statement of the same rule to the same block."""
+        context = change.setting.clause.context
+        if not context:
+            return False
+        for candidate in self._changes:
+            clause = candidate.setting.clause
+            if candidate.kind != "added" or is_negated(clause):
+                continue
+            if clause.context == context and rule_for(clause) is rule:
+                return True
+        return False
+
+    def _is_extended(self, change: SettingChange) -> bool:
+        """Return whether a removed statement with a list of VLANs or VTEPs is replaced by a longer list."""
+        clause = change.setting.clause
+        if change.kind == "removed" and "flood vtep" in clause.text:
+            return self._has_longer_flood_list(set(clause.text.split()))
+        replacement = self._switch.replacement(change)
+        if replacement is None:
+            return False
+        old_vlans = _trailing_vlans(change)
+        new_vlans = _trailing_vlans(replacement)
+        if old_vlans is None or new_vlans is None:
+            return False
+        return old_vlans.issubset(new_vlans)
+
+    def _has_longer_flood_list(self, old_words: set[str]) -> bool:
+        """Return whether a new statement contains all words, and so all VTEPs, of a removed flood list."""
+        for change in filter(_is_turned_on, self._changes):
+            text = change.setting.clause.text
+            # The list of one VLAN does not replace the list of the whole switch.
+            has_same_scope = ("vlan" in text) == ("vlan" in old_words)
+            if has_same_scope and old_words <= set(text.split()):
+                return True
+        return False
+
+    def _is_withdrawn(self, change: SettingChange, rule: Rule) -> bool:
+        """Return whether a route, a routing session or a service is removed or gets another value.
+
+        The files do not show whether a new relay, gateway or neighbour works. The exceptions are a longer
+        list, and a static route that keeps its next hops.
+        """
+        provides_routes = rule.impact is Impact.ROUTING and rule.effect is Effect.ENABLES
+        is_service = rule.effect is Effect.SERVES or provides_routes
+        if not is_service or _is_turned_on(change):
+            return False
+        destination = destination_of(change.setting.clause)
+        if destination is not None:
+            return self._routes.is_withdrawn(destination)
+        return not self._is_extended(change)
+
+    def _breaks_other_feature(self, change: SettingChange) -> bool:
+        """Return whether a change stops a statement of the new configuration from working."""
+        remaining = (clause for clause, _ in statements(self._switch.pair.new))
+        return breaks_any(change.setting.clause, remaining, is_turned_on=_is_turned_on(change))
+
+    def _remains(self, change: SettingChange, rule: Rule) -> bool:
+        """Return whether other statements of a feature remain on the same ports."""
+        subjects = change.setting.subjects or (WHOLE_SWITCH,)
+        return any((rule, subject) in self._new_statements for subject in subjects)
+
+    def _may_block_switch(self, change: SettingChange, effect: Effect) -> bool:
+        """Return whether a setting that suits only hosts may now apply to a port that leads to a switch."""
+        setting = change.setting
+        ports = ports_of(self._switch.pair.new.device, setting.clause, setting.subjects)
+        if effect is Effect.MARKS_EDGE:
+            # An edge port is a risk only if a global filter or guard applies to all edge ports.
+            if WHOLE_SWITCH in self._scopes[Effect.FILTERS_BPDUS]:
+                return True
+            if WHOLE_SWITCH not in self._scopes[Effect.BLOCKS_BPDUS]:
+                return False
+        elif not ports:
+            ports = self._ports_under_global_guard(setting.clause.text)
+        return any(self._may_lead_to_switch(port) for port in ports)
+
+    def _ports_under_global_guard(self, statement: str) -> set[str]:
+        """Return the ports to which a guard may apply if its statement names no known port."""
+        # A digit suggests a port list that was not parsed, unless it is part of the keyword "layer2".
+        may_list_ports = any(character.isdigit() for character in statement.replace("layer2", ""))
+        if may_list_ports:
+            return set(self._switch.old_ports)
+        return self._scopes[Effect.MARKS_EDGE]
+
+    def _may_lead_to_switch(self, name: str) -> bool:
+        """Return whether a port is a known link between switches, or a trunk to an unknown device."""
+        switch = self._switch
+        if name not in switch.new_ports or not switch.usage(name).may_have_host:
+            return False
+        port = switch.new_ports[name]
+        group_name = port.lag or name
+        end = (switch.name, group_name)
+        if end in switch.inventory.link_ports:
+            return True
+        is_trunk = switch.new_lag_or_port(port).mode == "trunk"
+        return is_trunk and end not in switch.inventory.node_ports
+
+    @cached_property
+    def _scopes(self) -> dict[Effect, set[str]]:
+        """The edge ports and the ports with a BPDU guard or filter after the change, by effect."""
+        effects = (Effect.MARKS_EDGE, Effect.BLOCKS_BPDUS, Effect.FILTERS_BPDUS)
+        return {effect: scopes(self._switch.pair.new, effect) for effect in effects}
+
+    @cached_property
+    def _scripts(self) -> tuple[RouterOsScripts, RouterOsScripts]:
+        return RouterOsScripts(self._switch.pair.old), RouterOsScripts(self._switch.pair.new)
+
+    @cached_property
+    def _old_text(self) -> str:
+        """All statements of the old configuration in lower case, each surrounded by spaces."""
+        ledger = self._switch.pair.old.ledger
+        texts: list[str] = []
+        for line in ledger.lines:
+            texts += [f" {clause} " for clause in ledger.clauses(line)]
+        return "\n".join(texts).lower()
+
+    @cached_property
+    def _new_statements(self) -> set[tuple[Rule | None, str]]:
+        """The rule of each statement that is turned on after the change, with each of its ports."""
+        active = set()
+        for clause, subjects in statements(self._switch.pair.new):
+            if is_negated(clause):
+                continue
+            rule = rule_for(clause)
+            places = subjects or (WHOLE_SWITCH,)
+            for place in places:
+                active.add((rule, place))
+        return active
+
+    @cached_property
+    def _filter_lists(self) -> set[str]:
+        """The access lists in which an additional permit entry lets more traffic pass.
+
+        The first entry of a list brings the implicit deny with it, and a list that a class refers to selects
+        traffic for a policy.
+        """
+        names: set[str] = set()
+        for clause, _ in statements(self._switch.pair.old):
+            names.update(defined_names(clause))
+        for clause, _ in statements(self._switch.pair.new):
+            if "match" in clause.text:
+                # Every word of a "match" statement counts as a possible name of a list.
+                names -= set(clause.text.lower().split())
+        return names
+
+    @cached_property
+    def _nat_lists(self) -> set[str]:
+        """The access lists that select the traffic which is translated."""
+        names = set()
+        for clause, _ in statements(self._switch.pair.new):
+            name = nat_list(clause)
+            if name:
+                names.add(name)
+        return names
+
+    @cached_property
+    def _denied_lists(self) -> set[str]:
+        """The lists that a denying clause of a route map matches, so that a permit entry withdraws routes."""
+        # Every word of such a clause counts as a possible name of a list.
+        words: set[str] = set()
+        for clause, _ in statements(self._switch.pair.new):
+            outermost_block = clause.context[0] if clause.context else ""
+            if "deny" in outermost_block.split():
+                words.update(clause.text.lower().split())
+        return words
+
+    @cached_property
+    def _disabled(self) -> set[str]:
+        return disabled_subjects(self._switch)
+
+    @cached_property
+    def _idle(self) -> set[str]:
+        """The ports, interfaces and VLANs that carry no traffic before or after the change."""
+        return self._disabled | idle_subjects(self._switch)
+
+
+def _trailing_vlans(change: SettingChange) -> set[int] | None:
+    """Return the VLANs that the last word of a statement lists, or None if that word is not a VLAN list."""
+    _, _, last_word = change.setting.clause.text.rpartition(" ")
+    vlans = listed_vlans(last_word)
+    return None if vlans is None else set(vlans)
+
+
+def _is_filter(change: SettingChange, rule: Rule) -> bool:
+    """Return whether a statement is an entry of a list that filters or rewrites forwarded traffic."""
+    is_forwarding_rule = is_firewall_rule(change.setting.clause) and rule.effect is not Effect.TUNES
+    return is_forwarding_rule or rule.topic is AssumptionTopic.MULTICAST_CONTROL
+
+
+def _concerns_routing(change: SettingChange, rule: Rule | None) -> bool:
+    """Return whether a statement affects only routing, by itself or through the statement that uses it."""
+    if rule is not None and rule.impact in {Impact.ROUTING, Impact.ON_CHANGE}:
+        return rule.impact is Impact.ROUTING
+    return change.setting.impact is Impact.ROUTING
+
+
+def _is_turned_on(change: SettingChange) -> bool:
+    """Return whether a change adds a statement, or removes its negation such as ``no ip routing``."""
+    if change.kind == "removed":
+        return is_negated(change.setting.clause)
+    return not is_negated(change.setting.clause)

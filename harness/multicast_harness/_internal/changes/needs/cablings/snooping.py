@@ -1,0 +1,137 @@
+"""Find the guess about snooping that keeps the multicast of OLD in the model from behaving as it should."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from typing import NamedTuple
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.changes.needs.cablings.stated_multicast import (
+    lost_connections,
+    multicast_connections,
+    multicast_members,
+    untested_condition,
+    vlans_to_flood,
+)
+from multicast_harness._internal.changes.needs.multicast import MulticastDelivery
+from multicast_harness._internal.changes.needs.start_comparison import (
+    agrees_with_evidence,
+    observed_pattern,
+)
+from multicast_harness._internal.changes.needs.state import SiteState
+from multicast_harness._internal.changes.needs.unknown_queriers import (
+    describe_unknown_querier,
+    switch_queriers,
+)
+from multicast_harness._internal.engine.runner.sensitivity import unknown_of
+from multicast_harness._internal.ingest.draft.measured_profiles import SelectedDefault, list_alternatives
+from multicast_harness._internal.ingest.load import Site
+
+
+class SnoopingQuestion(NamedTuple):
+    """A guess that may be the only reason why OLD loses multicast, and the step that settles it."""
+
+    text: str
+    remedy: str
+    code: AssumptionCode
+
+
+def question_about_snooping(
+    states: Sequence[SiteState], site: Site, *, is_harmful: bool
+) -> SnoopingQuestion | None:
+    """Return the question whether OLD really loses its multicast, or None if the profiles decide that.
+
+    ``states`` begins with OLD, and ``site`` is its input. ``is_harmful`` is the result with the profiles. A
+    failure stands unless the input suggests that OLD works, whereas a pass must not depend on a guess.
+    """
+    old = states[0]
+    remedy = advice_for_working_site(old)
+    if not remedy:
+        return None
+    # A user who configures a querier has seen that the switches do not flood without one.
+    changes_querier = any(_queriers(state) != _queriers(old) for state in states)
+    if changes_querier and is_harmful:
+        return None
+    question = "does the cluster lose multicast today?"
+    remedy += "; if it is lost, add --multicast lost"
+    if hint := describe_unknown_querier(old, multicast_members(old)):
+        return SnoopingQuestion(
+            f"{question} The input has no querier: {hint}", remedy, AssumptionCode.QUERIER
+        )
+
+    was_seen_working = bool(observed_pattern(old, site).holds)
+    if changes_querier or (is_harmful and not was_seen_working):
+        return None
+    default = _deciding_default(old)
+    if default is None:
+        return None
+    profile, setting = unknown_of(default)
+    text = f'{question} It does unless the unverified default "{setting}" of {profile} is wrong'
+    return SnoopingQuestion(text, remedy, AssumptionCode.PROFILE_VALUE)
+
+
+def advice_for_working_site(old: SiteState) -> str:
+    """Return the step for a user whose multicast works although snooping breaks it in the model, or ""."""
+    if vlans_to_flood(old):
+        return "if multicast works today, add --multicast works"
+    if _deciding_default(old) is not None:
+        return "if multicast works today, measure the switch with mcast calibrate and add --profile"
+    return ""
+
+
+def _deciding_default(old: SiteState) -> Assumption | None:
+    lost = lost_connections(old)
+    return MulticastDelivery(old).deciding_default(lost[0]) if lost else None
+
+
+def question_about_flooding(old: SiteState, states: Iterable[SiteState]) -> SnoopingQuestion | None:
+    """Return a question if multicast works in a state only through a default that OLD has not tested."""
+    old_delivery, old_connection = MulticastDelivery(old), next(iter(multicast_connections(old)), None)
+    for state in states:
+        connections = multicast_connections(state)
+        if not connections or not state.setting.simulates_snooping:
+            continue
+        if condition := untested_condition(old, state):
+            return SnoopingQuestion(
+                f"the input does not show why multicast works today, and the change affects {condition}",
+                "add the configuration of the querier, or measure the switch with mcast calibrate and "
+                "add --profile",
+                AssumptionCode.QUERIER,
+            )
+        if state.lasts_s is not None:
+            continue
+        default = MulticastDelivery(state).untested_default(connections[0], old_delivery, old_connection)
+        if default is not None:
+            profile, setting = unknown_of(default)
+            return SnoopingQuestion(
+                "the cluster's multicast begins to depend on flooding, and is lost if the unverified default "
+                f"{setting} of {profile} is wrong",
+                "keep a querier and the nodes' memberships, or measure the switch with mcast calibrate and "
+                "add --profile",
+                AssumptionCode.PROFILE_VALUE,
+            )
+    return None
+
+
+def default_selected_by_evidence(old: SiteState, site: Site) -> SelectedDefault | None:
+    """Return the alternative to a vendor default with which OLD has the fault that its evidence shows.
+
+    Return None if OLD needs no alternative, or if none of them agrees with the evidence.
+    """
+    connections = multicast_connections(old)
+    if not connections or all(observed_pattern(old, site).holds.values()) or agrees_with_evidence(old, site):
+        return None
+    defaults = MulticastDelivery(old).used_defaults(connections[0])
+    for selected in list_alternatives(map(unknown_of, defaults)):
+        if agrees_with_evidence(replace(old, setting=replace(old.setting, selected_default=selected)), site):
+            return selected
+    return None
+
+
+def _queriers(state: SiteState) -> set[tuple[str, object]]:
+    """Return the devices that have a querier, each with its VLAN or bridge."""
+    queriers: set[tuple[str, object]] = set(switch_queriers(state))
+    for name, host in state.hosts.items():
+        queriers.update((name, bridge) for bridge in host.querier_bridges)
+    return queriers

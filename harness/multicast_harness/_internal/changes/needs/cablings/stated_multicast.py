@@ -1,0 +1,149 @@
+"""Make OLD agree with the user's statement that its multicast works, or that it is lost.
+
+If the profiles lose multicast that works, either the switches flood it, or the input lacks the querier. The
+model floods, which gives the result of both explanations as long as the conditions for snooping are the same.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.changes.needs.assessment import Assessment
+from multicast_harness._internal.changes.needs.catalogue import corosync_needs, multicast_group
+from multicast_harness._internal.changes.needs.delivery import Connection, Health
+from multicast_harness._internal.changes.needs.membership_filters import membership_filter
+from multicast_harness._internal.changes.needs.multicast import MulticastDelivery
+from multicast_harness._internal.changes.needs.state import SiteState
+from multicast_harness._internal.changes.needs.unknown_queriers import entry_vlans, querier_trunks
+from multicast_harness._internal.changes.needs.versions import Versions
+from multicast_harness._internal.engine.runner.sensitivity import unknown_of
+from multicast_harness._internal.ingest.draft.measured_profiles import SelectedDefault, list_alternatives
+from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.ingest.site_network.hosts import OwnAddress
+from multicast_harness._internal.site.port_index import member_vlans
+from multicast_harness._internal.site.vlan_ranges import format_vlans
+from multicast_harness._internal.site_options import MULTICAST_LOST
+
+
+def multicast_connections(state: SiteState) -> list[Connection]:
+    """Return the connections of corosync that use a multicast group."""
+    connections = []
+    for need in corosync_needs(state):
+        connections += [connection for connection in need.connections if connection.group is not None]
+    return connections
+
+
+def multicast_members(state: SiteState) -> dict[str, OwnAddress]:
+    """Return the address on which each running node receives the cluster's multicast."""
+    members = {}
+    for connection in multicast_connections(state):
+        host = state.hosts.get(connection.receiver)
+        if host is not None and (address := host.find(connection.destination)):
+            members[connection.receiver] = address
+    return members
+
+
+def lost_connections(state: SiteState) -> list[Connection]:
+    """Return the multicast connections that are broken, for any reason."""
+    assessment, connections = Assessment(state), multicast_connections(state)
+    return [each for each in connections if assessment.outcome(each).health is Health.BROKEN]
+
+
+def vlans_to_flood(old: SiteState) -> frozenset[int]:
+    """Return the cluster's VLANs if flooding them avoids a loss of multicast, or else an empty set."""
+    lost = lost_connections(old)
+    if not lost:
+        return frozenset()
+    vlans = frozenset(entry_vlans(old, multicast_members(old)))
+    return vlans if len(lost_connections(_flooding(old, vlans))) < len(lost) else frozenset()
+
+
+def _flooding(state: SiteState, vlans: frozenset[int]) -> SiteState:
+    return replace(state, setting=replace(state.setting, flooded_vlans=vlans))
+
+
+def with_stated_multicast(versions: Versions, site: Site) -> Versions:
+    """Return versions whose OLD has the stated multicast, or else an assumption about the contradiction."""
+    stated, old = site.options.multicast, versions.states[0]
+    if not stated or not multicast_connections(old):
+        return versions
+    is_lost = stated == MULTICAST_LOST
+    if bool(lost_connections(old)) == is_lost:
+        return versions
+    if is_lost and not versions.states[1].config.transport.needs_multicast:
+        return versions  # The cause does not matter, and ``with_lost_multicast`` adds the loss.
+
+    setting, file = old.setting, site.arguments[0] if site.arguments else ""
+    if vlans := vlans_to_flood(old):
+        setting = replace(setting, flooded_vlans=vlans)
+        reason = f"multicast works today, so the switches are assumed to flood {format_vlans(sorted(vlans))}"
+        assumption = AssumptionCode.QUERIER.assumption(file=file, reason=reason)
+    elif is_lost and (selected := _default_that_loses_multicast(old)):
+        # This guess lets a useless repair fail. It withholds a pass, because the real cause may differ.
+        setting = replace(setting, selected_default=selected)
+        reason = f"multicast is assumed to be lost because {selected.text}"
+        assumption = AssumptionCode.PROFILE_VALUE.assumption(
+            file=file, reason=reason, reversed_by=selected.key
+        )
+    else:
+        reason = f"--multicast {stated} contradicts the files of OLD"
+        assumption = AssumptionCode.START_MISMATCH.assumption(file=file, reason=reason)
+    states = tuple(replace(state, setting=setting) for state in versions.states)
+    return replace(versions, states=states, assumptions=(assumption, *versions.assumptions))
+
+
+def _default_that_loses_multicast(old: SiteState) -> SelectedDefault | None:
+    defaults = MulticastDelivery(old).used_defaults(multicast_connections(old)[0])
+    for selected in list_alternatives(map(unknown_of, defaults)):
+        if lost_connections(replace(old, setting=replace(old.setting, selected_default=selected))):
+            return selected
+    return None
+
+
+def untested_condition(old: SiteState, state: SiteState) -> str:
+    """Name a condition for snooping that differs from OLD, if a state needs the flooding that OLD implies.
+
+    Return an empty string if there is no such condition.
+    """
+    if not old.setting.flooded_vlans:
+        return ""
+    before = _snooping_conditions(old)
+    changed = [name for name, value in _snooping_conditions(state).items() if value != before.get(name, [])]
+    if not changed or lost_connections(_flooding(state, frozenset())) == lost_connections(state):
+        return ""
+    return changed[0]
+
+
+def _snooping_conditions(state: SiteState) -> dict[str, object]:
+    """Return the settings that would matter if the switches did snoop, each by its description."""
+    vlans, group = state.setting.flooded_vlans, multicast_group(state.config)
+    host_queriers = {name for name, host in state.powered_hosts.items() if host.querier_bridges}
+    conditions: dict[str, object] = {
+        "the multicast group": group,
+        "the set of running switches": state.switches.keys() - state.off,
+        "the trunks to unknown devices": querier_trunks(state, vlans),
+        "the queriers on hosts": host_queriers,
+    }
+    for name, switch in state.switches.items():
+        device = switch.device
+        conditions[f"the snooping of {name}"] = [vlan_settings(device, vlan) for vlan in sorted(vlans)]
+        for port in (*device.ports.values(), *device.lags.values()):
+            if vlans & member_vlans(port):
+                filters = device.acls.get(port.acl_in), device.acls.get(port.acl_out), port.refused_groups
+                conditions[f"the filters of {port.name} on {name}"] = list(filter(None, filters))
+    for link in state.setting.links:
+        for name, end in link.ends:
+            if end and name in state.switches:
+                switch = state.switches[name]
+                carried = vlans & member_vlans(switch.group(end))
+                conditions[f"the uplink {end} of {name}"] = switch.is_enabled(end), carried
+    for name, address in multicast_members(state).items():
+        firewall = state.firewall(name)
+        # An unknown querier may have no address, or any address in the subnet.
+        sources = type(group)(0), address.value.network[-1] - 1
+        found = membership_filter(name, firewall, address, group, sources) if firewall else None
+        if found is not None:
+            conditions[f"the IGMP rules of {name}"] = found.commands
+    return conditions

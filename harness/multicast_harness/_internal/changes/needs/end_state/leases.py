@@ -1,0 +1,75 @@
+"""Find the interfaces of the nodes that may lose their DHCP server or IPv6 router in a change."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import fields, replace
+from functools import cached_property
+from ipaddress import IPv4Interface
+
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.changes.needs.assessment import Assessment
+from multicast_harness._internal.changes.needs.end_state.gateways import Gateways
+from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes, is_internal
+from multicast_harness._internal.changes.needs.state import SiteState
+from multicast_harness._internal.changes.needs.switching import reachable_vlans
+from multicast_harness._internal.ingest.configs.linux.automatic_ipv6 import automatic_ipv6_interfaces
+from multicast_harness._internal.ingest.site_network.hosts import Host, OwnAddress
+
+_UNSPECIFIED = IPv4Interface("0.0.0.0/32")
+
+
+class _DhcpClient(Host):
+    """A host whose DHCP interfaces have the source address of a request, so that they can be traced."""
+
+    @cached_property
+    def addresses(self) -> tuple[OwnAddress, ...]:
+        requests = [OwnAddress(name, _UNSPECIFIED) for name in _dhcp_interfaces(self)]
+        return (*super().addresses, *requests)
+
+
+def lease_limits(old: SiteState, new: SiteState) -> Iterator[tuple[AssumptionCode, str]]:
+    """Yield the code and the reason of an assumption for each lease that a change may affect."""
+    if not any(map(_dhcp_interfaces, configured_nodes(new))):
+        return
+    before, after = _with_requests(old), _with_requests(new)
+    gateways = Gateways(before, after)
+    old_ports, new_ports = ([switch.ports for switch in state.switches.values()] for state in (old, new))
+    for host in configured_nodes(after.state):
+        for name in _dhcp_interfaces(host):
+            is_new = host.name not in old.hosts or name not in _dhcp_interfaces(old.hosts[host.name])
+            entry = after.tracer.entrance(host, name)
+            has_unknown_port = (entry.is_guess or not entry.segments) and not is_internal(host, name)
+            if problem := gateways.why_lease_is_uncertain(host, name):
+                is_unused = _has_only_default_lease(host, name)
+                code = AssumptionCode.NETWORK_PLACEMENT if is_unused else AssumptionCode.DHCP_SERVER
+                yield code, f"{host.name} may get another dynamic address or none: {problem}"
+            elif is_new or (has_unknown_port and old_ports != new_ports):
+                reason = f"{name} of {host.name} is assumed to reach the source of its dynamic address"
+                yield AssumptionCode.NETWORK_PLACEMENT, reason
+
+
+def _with_requests(state: SiteState) -> Assessment:
+    hosts = dict(state.hosts)
+    for host in configured_nodes(state):
+        hosts[host.name] = _DhcpClient(**{field.name: getattr(host, field.name) for field in fields(host)})
+    vlans = reachable_vlans(hosts.values(), state.switches, state.cables.values(), state.setting.links)
+    setting = replace(state.setting, vlans=state.setting.vlans | vlans)
+    return Assessment(replace(state, hosts=hosts, setting=setting))
+
+
+def _dhcp_interfaces(host: Host) -> list[str]:
+    """Return the active interfaces that use DHCP, DHCPv6 or SLAAC."""
+    with_ipv6 = automatic_ipv6_interfaces(host.configuration.ledger) if host.configuration else []
+    names = []
+    for name, interface in host.tracer.interfaces.items():
+        is_dynamic = "dhcp" in (interface.addresses or ()) or name in with_ipv6
+        if is_dynamic and name not in host.down and not host.tracer.masters(name):
+            names.append(name)
+    return names
+
+
+def _has_only_default_lease(host: Host, name: str) -> bool:
+    """Return whether an interface is static, except for the automatic IPv6 of every new keyfile."""
+    addresses = host.tracer.interfaces[name].addresses or ()
+    return host.device.platform == "networkmanager" and bool(addresses) and "dhcp" not in addresses

@@ -1,0 +1,69 @@
+"""Explain a missing querier: it may be in another VLAN, or behind a trunk whose far end is unknown."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+
+from multicast_harness._internal.changes.needs.state import SiteState
+from multicast_harness._internal.changes.needs.switching import outer_tag
+from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
+from multicast_harness._internal.ingest.draft.vlan_selection import configured_vlans
+from multicast_harness._internal.ingest.site_network.hosts import OwnAddress
+from multicast_harness._internal.ingest.site_network.queriers import trunks_to_possible_queriers
+from multicast_harness._internal.site.port_index import PortIndex
+from multicast_harness._internal.site.vlan_ranges import format_vlans
+from multicast_harness._internal.text import join_names
+
+
+def describe_unknown_querier(state: SiteState, members: Mapping[str, OwnAddress]) -> str:
+    """Return a clause that names the missing input, or an empty string.
+
+    The clause is empty if a device in the input is a querier for the VLANs of the ``members``, or if no trunk
+    carries these VLANs to an unknown device.
+    """
+    if any(host.querier_bridges for host in state.hosts.values()):
+        return ""
+    for switch, port in querier_trunks(state, entry_vlans(state, members)):
+        return f"if a device behind {port} on {switch} is the querier, add its configuration"
+    return ""
+
+
+def querier_trunks(state: SiteState, vlans: Collection[int]) -> list[tuple[str, str]]:
+    """Return the switch and the name of each trunk behind which the querier of some VLANs may be."""
+    index = PortIndex({name: switch.device for name, switch in state.switches.items()})
+    return list(trunks_to_possible_queriers(index, vlans, state.cabled_ports))
+
+
+def describe_misplaced_querier(state: SiteState, members: Mapping[str, OwnAddress]) -> str:
+    """Return a clause if the switches have queriers only outside the VLANs of the ``members``, or else ""."""
+    used, queriers = entry_vlans(state, members), switch_queriers(state)
+    queried = {vlan for _, vlan in queriers}
+    if not used or not queried or used & queried:
+        return ""
+    switches = join_names(sorted({switch for switch, _ in queriers}))
+    return (
+        f"the querier on {switches} is in {format_vlans(sorted(queried))}, "
+        f"whereas the cluster uses {format_vlans(sorted(used))}"
+    )
+
+
+def switch_queriers(state: SiteState) -> set[tuple[str, int]]:
+    """Return the switch and the VLAN of each IGMP querier."""
+    queriers = set()
+    for name, switch in state.switches.items():
+        for vlan in configured_vlans(switch.device):
+            if vlan_settings(switch.device, vlan).get("querier"):
+                queriers.add((name, vlan))
+    return queriers
+
+
+def entry_vlans(state: SiteState, members: Mapping[str, OwnAddress]) -> set[int]:
+    """Return the VLANs in which the frames of some hosts' addresses enter the switches."""
+    vlans = set()
+    for name, address in members.items():
+        for path in state.hosts[name].exits[address.interface]:
+            for _, port in state.switching.carriers(name, path.uplink):
+                vlan = port.vlan(outer_tag(path))
+                if vlan is not None:
+                    vlans.add(vlan)
+    return vlans

@@ -1,0 +1,67 @@
+"""Find the losses of connectivity that are the purpose of a fix, and that ``rehearse`` must accept."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
+from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss
+from multicast_harness._internal.emit.comparison import UNTAGGED_VLAN
+from multicast_harness._internal.engine.batch.coordinator import Batch
+from multicast_harness._internal.errors import HarnessError
+from multicast_harness._internal.ingest.draft.hosts.uplinks import possible_host_names
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.site.changes import FilePatch, SiteChange, SwitchCommands
+from multicast_harness._internal.site.names import match_device_name, match_port_name
+
+_REPLACED = frozenset({UNTAGGED_VLAN, "mode", "lacp"})
+"""The port settings whose old value cannot stay beside the new value."""
+
+
+def intended_losses(change: SiteChange, old: Path, new: Path) -> list[ConnectivityLoss]:
+    """Return the losses of the wrong address, card, VLAN or LAG mode that a written fix replaces.
+
+    Any other loss is a side effect, which the rehearsal must still report.
+    """
+    hosts = [edit.device for edit in change.edits if isinstance(edit, FilePatch) and _removes_lines(edit)]
+    ports: dict[str, list[str]] = {}
+    for edit in change.edits:
+        if isinstance(edit, SwitchCommands):
+            ports[edit.device] = [key.port for key, _ in edit.intended if key.name in _REPLACED]
+            ports[edit.device] += edit.replaced_ports
+    if not hosts and not any(ports.values()):
+        return []
+    from multicast_harness._internal.changes.change_check.gate import ChangeCheck  # noqa: PLC0415  most fixes replace nothing
+    from multicast_harness._internal.changes.change_check.needs_check import NeedOptions  # noqa: PLC0415
+
+    try:
+        before, after = read_snapshots(old, new, options=change.options)
+        check = ChangeCheck(before, after, needs=NeedOptions(checks_order=False))
+        result = check.run(Batch(), lambda *_: None)
+    except HarnessError:  # The rehearsal reports the same error.
+        return []
+    losses = []
+    for loss in result.losses:
+        has_other_cards = _members(before, loss) != _members(after, loss)
+        is_replaced = (loss.address or has_other_cards) and match_device_name(loss.device, hosts)
+        if loss.port and (is_replaced or match_port_name(loss.port, ports.get(loss.device, ()))):
+            losses.append(loss)
+    return losses
+
+
+def _members(site: Site, loss: ConnectivityLoss) -> set[str]:
+    """Return the ports of the bridge that has a loss, and the members of the bonds among these ports."""
+    members = set()
+    for host in site.hosts:
+        if not match_device_name(loss.device, possible_host_names(host)):
+            continue
+        interfaces = host.device.network.interfaces
+        for name, interface in interfaces.items():
+            master = interfaces.get(interface.master)
+            if master is not None and loss.port in {master.name, master.master}:
+                members.add(name)
+    return members
+
+
+def _removes_lines(patch: FilePatch) -> bool:
+    return any(hunk.removed for hunk in patch.hunks)

@@ -1,0 +1,153 @@
+"""Apply the edits of a fix to the files of its site."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from itertools import pairwise
+from pathlib import Path
+
+from multicast_harness._internal.changes.planned import cluster, firewalld, firewalls
+from multicast_harness._internal.changes.planned.files import NoPatchError, PlannedFiles
+from multicast_harness._internal.changes.planned.network import patch_network, with_bond_name
+from multicast_harness._internal.changes.planned.network_settings import describe_settings
+from multicast_harness._internal.changes.planned.switches import check_commands
+from multicast_harness._internal.emit.site_change import describe_test
+from multicast_harness._internal.ingest.bundles import STDIN, InputFileError
+from multicast_harness._internal.ingest.configs.linux.firewalld_files import InvalidFileError
+from multicast_harness._internal.ingest.load import Site, load_site
+from multicast_harness._internal.secrets import redact
+from multicast_harness._internal.site.changes import (
+    START_COROSYNC,
+    CommandStatus,
+    FilePatch,
+    HostCommands,
+    ManualEdit,
+    SiteChange,
+    SiteEdit,
+    SwitchCommands,
+)
+from multicast_harness._internal.site.patches import apply_hunks
+from multicast_harness._internal.site_options import SiteOptions
+from multicast_harness._internal.terminal import replace_unprintable
+
+_RUNNING_STATE_ONLY = "it changes only the running state, and no file"
+
+
+def apply_change(change: SiteChange, site: Site) -> SiteChange:
+    """Return a change with its switch commands tested, and with the patches that make it permanent."""
+    files = PlannedFiles(site)
+    edits: list[SiteEdit] = []
+    problems = list(change.problems)
+    for written in _joined(change.edits):
+        edit = with_bond_name(written, site) if isinstance(written, HostCommands) else written
+        try:
+            if isinstance(edit, FilePatch):
+                _apply_patch(files, edit)
+            elif isinstance(edit, SwitchCommands):
+                edits.append(tested := check_commands(edit, files))
+                if tested.status is not CommandStatus.TESTED and not files.changes(edit.device):
+                    problems.append(f"for {tested.device}, {describe_test(tested)}")
+            elif isinstance(edit, ManualEdit) and edit.excerpt:
+                cluster.merge_settings(files, edit.excerpt)
+            elif isinstance(edit, HostCommands):
+                edits.append(edit)  # The commands remain useful even if no file can be patched.
+                edits[-1] = replace(edit, summary=_make_permanent(files, edit))
+            else:
+                edits.append(edit)
+        except (NoPatchError, InputFileError, InvalidFileError) as error:
+            problems.append(str(error))
+    try:
+        cluster.raise_version(files)
+        edits += list(files.patches())
+    except (NoPatchError, InputFileError) as error:
+        problems.append(str(error))
+    edits = _joined_commands(edits)
+    on_hosts = [edit for edit in edits if isinstance(edit, HostCommands)]
+    only_starts = bool(on_hosts) and all(edit.commands == (START_COROSYNC,) for edit in on_hosts)
+    if not problems and len(on_hosts) == len(edits) and not only_starts:
+        problems.append(_RUNNING_STATE_ONLY)
+    if STDIN in site.arguments:
+        problems.append("a part of the input is not a file")
+    printable = tuple(replace_unprintable(redact(problem)) for problem in problems)
+    return replace(
+        change, edits=tuple(edits), inputs=site.arguments, problems=printable, options=site.options
+    )
+
+
+def load_unchanged(checksums: Mapping[str, str], options: SiteOptions) -> Site:
+    """Load the inputs of an imported scenario. Raises InputFileError if one is missing or has changed."""
+    for name in checksums:
+        if not Path(name).exists():
+            raise InputFileError(f"{name}, from which the scenario was imported, does not exist")
+    site = load_site(checksums, options)
+    for name, checksum in site.checksums.items():
+        if checksum != checksums[name]:
+            raise InputFileError(f"{name} has changed since the scenario was imported from it")
+    return site
+
+
+def _joined(edits: Sequence[SiteEdit]) -> list[SiteEdit]:
+    """Return one patch for each file, and then the other edits, which would otherwise shift its lines."""
+    patches: dict[str, FilePatch] = {}
+    others: list[SiteEdit] = []
+    for edit in edits:
+        if isinstance(edit, FilePatch):
+            earlier = patches.get(edit.file, edit)
+            patches[edit.file] = replace(earlier, hunks=tuple(sorted({*earlier.hunks, *edit.hunks})))
+        elif edit not in others:
+            others.append(edit)
+    return [*patches.values(), *_joined_commands(others)]
+
+
+def _joined_commands(edits: Sequence[SiteEdit]) -> list[SiteEdit]:
+    """Join the commands for each switch, provided that they have the same status."""
+    joined: dict[object, SiteEdit] = {}
+    for index, edit in enumerate(edits):
+        key = (edit.device, edit.status) if isinstance(edit, SwitchCommands) else index
+        first = joined.setdefault(key, edit)
+        if first is not edit and isinstance(first, SwitchCommands) and isinstance(edit, SwitchCommands):
+            joined[key] = first.followed_by(edit)
+    return list(joined.values())
+
+
+def _apply_patch(files: PlannedFiles, patch: FilePatch) -> None:
+    for first, second in pairwise(patch.hunks):
+        if first.start + len(first.removed) > second.start:
+            raise NoPatchError(f"two parts of the fix change line {second.start + 1} of {patch.file}")
+    member = next(member for member in files.members if member.name == patch.file)
+    files.update(member, apply_hunks(files.text(member), patch.hunks), patch.device)
+
+
+def _make_permanent(files: PlannedFiles, edit: HostCommands) -> str:
+    """Edit the files from which a host loads the settings that some commands change. Raises NoPatchError.
+
+    Return a description of the edits if they concern only the host's interfaces, or else an empty string.
+    """
+    if edit.commands == (START_COROSYNC,):
+        return ""
+    if edit.lasting_path:
+        firewalls.patch_proxmox_file(files, edit.device, edit.lasting, edit.lasting_path)
+        return ""
+    try:
+        commands = [shlex.split(line) for line in edit.lasting or edit.commands]
+        undo = [shlex.split(line) for line in edit.undo]
+    except ValueError as error:
+        raise NoPatchError(f"the commands for {edit.device} have no equivalent in a file") from error
+    of_network = []
+    for argv in filter(None, commands):
+        if argv[0].partition("-")[0] in firewalls.RULE_FILES:
+            firewalls.patch_rule_file(files, edit.device, argv)
+        elif argv[0] == "firewall-cmd":
+            firewalld.patch_zone(files, edit.device, argv)
+        elif argv[0] == "ufw":
+            firewalls.patch_ufw(files, edit.device, argv)
+        elif argv[:2] == ["pvesh", "create"]:
+            firewalls.patch_proxmox_file(files, edit.device, [firewalls.proxmox_rule(argv)])
+        else:
+            of_network.append(argv)
+    if not of_network:
+        return ""
+    changed = patch_network(files, edit.device, of_network, undo)
+    return describe_settings(changed, edit.device) if of_network == commands else ""

@@ -1,0 +1,152 @@
+"""Make firewall commands permanent in the rule files of iptables, nftables, ufw and Proxmox VE."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Sequence
+from itertools import pairwise
+
+from multicast_harness._internal.changes.planned.files import NoPatchError, PlannedFiles, device_path
+from multicast_harness._internal.changes.planned.network_settings import Argv
+from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.ingest.bundles.service_files import firewalld_item
+from multicast_harness._internal.ingest.rule_files import rule_files
+from multicast_harness._internal.site.firewall import RuleLine, parse_rule_lines
+from multicast_harness._internal.site.openings import ChainAddress, Manager, parse_insertion
+from multicast_harness._internal.site.ufw_files import UFW_FILES, first_chain
+
+RULE_FILES = {
+    "nft": r"/etc/(?:(?:sysconfig/)?nftables\.conf|nftables/.+)",
+    "iptables": r"/etc/(?:iptables/rules\.v4|sysconfig/iptables)",
+    "ip6tables": r"/etc/(?:iptables/rules\.v6|sysconfig/ip6tables)",
+    "ebtables": r"/etc/sysconfig/ebtables",
+}
+"""Matches the files from which each tool loads its rules at boot."""
+CLUSTER_FILE, _HOST_FILE = "/etc/pve/firewall/cluster.fw", "/etc/pve/local/host.fw"
+_UFW_DIRECTION = re.compile(r"(?:ufw6?-[\w-]+-)?(in|out)put")
+_PROXMOX_OPTIONS = {"--dest": "-dest", "--proto": "-p", "--dport": "-dport", "--sport": "-sport"}
+
+
+def is_firewall_file(path: str) -> bool:
+    """Return whether a path on a host is that of a rule file, or of a file of firewalld or Proxmox VE."""
+    is_rule_file = any(re.fullmatch(pattern, path) for pattern in RULE_FILES.values())
+    return is_rule_file or path.endswith(".fw") or bool(firewalld_item(path))
+
+
+def patch_rule_file(files: PlannedFiles, host: str, argv: Argv) -> None:
+    """Add the rule that an nft or iptables command inserts to the file of its chain. Raises NoPatchError."""
+    insertion = parse_insertion(argv)
+    if insertion is None:
+        raise NoPatchError(f"no file setting is known for `{shlex.join(argv)}`")
+    address, added = insertion
+    tool, family, table, chain = address
+    is_filter = tool in UFW_FILES and table == "filter"
+    direction = _UFW_DIRECTION.fullmatch(chain.lower())
+    if is_filter and direction and _ufw_file(files, host, tool):
+        _patch_ufw_file(files, host, tool, direction[1], added)
+        return
+    for manager in Manager:
+        if manager.owns_any([table, chain]):
+            raise NoPatchError(manager.note)
+    for member in _rule_files(files, host, tool):
+        lines = files.text(member).split("\n")
+        rules = parse_rule_lines(tool, lines)
+        own = [rule for rule in rules if rule.place == (family or rule.family, table, chain)]
+        if own:
+            files.update(member, "\n".join(_insert_first(lines, own, address.file_line(added))), host)
+            return
+    raise NoPatchError(f"no file in the input loads the {tool} chain {chain} of {host}")
+
+
+def patch_ufw(files: PlannedFiles, host: str, argv: Argv) -> None:
+    """Add the rule of a ``ufw prepend allow`` command to the file that ufw loads first. Raises NoPatchError.
+
+    ufw generates user.rules from the comments in that file, which an archive does not contain.
+    """
+    options = dict(pairwise(argv))
+    if argv[1:3] != ["prepend", "allow"]:
+        raise NoPatchError(Manager.UFW.note)
+    direction, words = options["allow"], []
+    port_option = "--sport" if "from" in options else "--dport"
+    names = {"on": f"-{direction[0]}", "from": "-s", "to": "-d", "proto": "-p", "port": port_option}
+    for keyword, option in names.items():
+        if options.get(keyword, "any") != "any":
+            words += [option, options[keyword]]
+    addresses = [options[keyword] for keyword in ("from", "to") if options.get(keyword, "any") != "any"]
+    cluster = files.site.cluster
+    addresses += [node.address for node in cluster.nodes] if cluster else []
+    tool = "ip6tables" if addresses and ":" in addresses[0] else "iptables"
+    _patch_ufw_file(files, host, tool, direction, shlex.join((*words, "-j", "ACCEPT")))
+
+
+def _ufw_file(files: PlannedFiles, host: str, tool: str) -> Member | None:
+    return next((member for member in files.of_host(host) if member.path == UFW_FILES[tool]), None)
+
+
+def _patch_ufw_file(files: PlannedFiles, host: str, tool: str, direction: str, rule: str) -> None:
+    member, chain = _ufw_file(files, host, tool), first_chain(tool, direction)
+    lines = files.text(member).split("\n") if member else []
+    own = [line for line in parse_rule_lines(tool, lines) if line.place[1:] == ("filter", chain)]
+    if member is None or not own:
+        raise NoPatchError(f"the input lacks {UFW_FILES[tool]} of {host}; run mcast collect again")
+    added = ChainAddress(tool, "", "filter", chain).file_line(rule)
+    files.update(member, "\n".join(_insert_first(lines, own, added)), host)
+
+
+def _rule_files(files: PlannedFiles, host: str, tool: str) -> list[Member]:
+    def is_rule_file(member: Member) -> bool:
+        if member.command or member.snapshot or device_path(member):
+            return re.fullmatch(RULE_FILES[tool], device_path(member)) is not None
+        # A separate file counts as a rule file if it contains nothing but rules of the tool.
+        file = files.site.parser.file(member)
+        return any(each.tool == tool and each.lines == file.lines for each in rule_files(file))
+
+    return list(filter(is_rule_file, files.of_host(host)))
+
+
+def _insert_first(lines: Sequence[str], chain: Sequence[RuleLine], added: str) -> list[str]:
+    """Insert a rule before the other rules of a chain, given its rules and its declaration."""
+    rules = [rule for rule in chain if rule.is_rule]
+    model = lines[(rules or chain)[0].line - 1]
+    indentation = model[: len(model) - len(model.lstrip())]
+    position = rules[0].line - 1 if rules else chain[0].line
+    # iptables-restore expects the declarations of all chains before the rules.
+    while not rules and position < len(lines) and lines[position].lstrip().startswith((":", "policy")):
+        position += 1
+    return [*lines[:position], indentation + added, *lines[position:]]
+
+
+def proxmox_rule(argv: Argv) -> str:
+    """Return the line of host.fw for the rule that a ``pvesh create`` command adds."""
+    options = dict(pairwise(argv))
+    words = [options["--type"].upper(), options["--action"]]
+    for option, keyword in _PROXMOX_OPTIONS.items():
+        if option in options:
+            words += [keyword, options[option]]
+    return " ".join(words)
+
+
+def patch_proxmox_file(files: PlannedFiles, host: str, rules: Sequence[str], path: str = "") -> None:
+    """Add rules at the top of all copies of cluster.fw, or else of a host's host.fw. Raises NoPatchError."""
+    shared = [member for member in files.members if member.name.endswith("cluster.fw")]
+    own = [member for member in files.of_host(host) if member.name.endswith("host.fw")]
+    if path == CLUSTER_FILE:
+        targets = shared
+    elif own:
+        targets = own[:1]
+    else:
+        siblings = [member for member in files.of_host(host) if device_path(member)]
+        targets = [files.add(siblings[0], _HOST_FILE)] if shared and siblings else []
+    if not targets:
+        raise NoPatchError("the input has no files of the Proxmox VE firewall")
+    for member in targets:
+        lines = files.text(member).splitlines()
+        headings = [index for index, line in enumerate(lines) if line.strip().upper().startswith("[RULES]")]
+        if not headings:
+            lines += ["", "[RULES]"] if lines else ["[RULES]"]
+        position = headings[0] + 1 if headings else len(lines)
+        # Several nodes ask for the same rules in the shared file.
+        present = lines[position : position + len(rules) + 1]
+        lines[position:position] = [rule for rule in rules if rule not in present]
+        files.update(member, "\n".join(lines) + "\n", host)

@@ -1,0 +1,174 @@
+"""The settings of a host's interfaces: those that its files specify, and those that commands change."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from ipaddress import ip_interface, ip_network
+from itertools import pairwise
+from typing import NamedTuple
+
+from multicast_harness._internal.changes.planned.files import NoPatchError
+from multicast_harness._internal.ingest.configs.linux.bonds import bond_mode
+from multicast_harness._internal.site.attachments import FrameTracer
+from multicast_harness._internal.site.devices import STANDARD_MTU, Device, Port
+from multicast_harness._internal.site.host_settings.defaults import KERNEL_DEFAULTS
+from multicast_harness._internal.site.host_settings.interfaces import bond_options, bridge_options
+from multicast_harness._internal.site.vlan_ranges import vlans
+from multicast_harness._internal.text import join_names
+
+Argv = Sequence[str]
+BRIDGE_OPTIONS = (
+    "mcast_snooping",
+    "mcast_querier",
+    "mcast_query_use_ifaddr",
+    "mcast_router",
+    "mcast_vlan_snooping",
+    "vlan_filtering",
+)
+_BOND_OPTIONS = ("mode", "updelay", "lacp_rate")
+_LINK_OPTIONS = ("mtu", "id", "master", *_BOND_OPTIONS, *BRIDGE_OPTIONS)
+_TITLES = {"mtu": "MTU", "id": "VLAN ID", "pvid": "untagged VLAN", "mode": "bond mode"}
+PRESENT = "yes"
+"""The value of an address, a route or a tagged VLAN that exists."""
+
+
+class Key(NamedTuple):
+    """A setting of an interface. ``name`` is an option of ``ip link``, or address, route, vid, pvid or up.
+
+    ``item`` is the address, the route or the tagged VLAN. A route belongs to no interface, and is written as
+    its destination and its gateway or interface.
+    """
+
+    interface: str
+    name: str
+    item: str = ""
+
+    def __str__(self) -> str:
+        setting = f"{self.name} {self.item}".strip()
+        return f"the {setting} of {self.interface}" if self.interface else f"the {setting}"
+
+
+Settings = dict[Key, str]
+"""Settings in the notation of ``ip link``. An empty value means that a setting is absent."""
+
+
+def editable_settings(device: Device) -> Settings:
+    """Return the current values of the settings that an edit of a host's files can change."""
+    found: Settings = {}
+    for name, link in device.network.interfaces.items():
+        specified = {"mtu": link.mtu, "id": link.vlan, "master": link.master, "parent": link.parent}
+        found |= {Key(name, option): str(value) for option, value in specified.items() if value}
+        found |= {Key(name, "address", address): PRESENT for address in link.addresses or ()}
+    for name, bond in device.lags.items():
+        # The delay and the rate are edited even if they have no effect yet, which another edit may change.
+        values = {**KERNEL_DEFAULTS["bond"], **bond_options(device, bond), **bond.settings}
+        found |= {Key(name, option): str(values[option]) for option in _BOND_OPTIONS}
+        if not bond.bundling:
+            found[Key(name, "mode")] = ""  # A line that selects the default mode must remain recognisable.
+    for name, bridge in device.bridges.items():
+        values = {**KERNEL_DEFAULTS["bridge"], **bridge_options(bridge)}
+        found |= {Key(name, option): str(values[option]) for option in BRIDGE_OPTIONS}
+    for name, port in (*device.ports.items(), *device.lags.items()):
+        found |= _port_vlans(name, port)
+    for route in device.routes:
+        found[Key("", "route", f"{route.destination} {route.gateway or route.interface}")] = PRESENT
+    return found
+
+
+def _port_vlans(name: str, port: Port) -> Settings:
+    found = {Key(name, "vid", str(vlan)): PRESENT for vlan in vlans(port.allowed) or ()}
+    if untagged := port.native or port.vlan:
+        found[Key(name, "pvid")] = str(untagged)
+    return found
+
+
+def describe_settings(changed: Settings, host: str) -> str:
+    """Return a clause that tells the user to make some changes, or "" if it would have to omit one."""
+    interfaces: dict[tuple[str, str], list[str]] = {}
+    for key, value in changed.items():
+        if key.name not in _TITLES:
+            return ""
+        interfaces.setdefault((_TITLES[key.name], value), []).append(key.interface)
+    clauses = []
+    for (title, value), names in interfaces.items():
+        clauses.append(f"set the {title} of {join_names(sorted(names))} on {host} to {value}")
+    return ", and ".join(clauses)
+
+
+def inherited_mtu(device: Device, name: str) -> int:
+    """Return the MTU of an interface, which follows its bond or its lower interfaces unless it is set."""
+    return FrameTracer(device).mtu(name) if name in device.network.interfaces else STANDARD_MTU
+
+
+def link_options(commands: Iterable[Argv]) -> Settings:
+    """Return the values that some ``ip link`` commands give to the known options."""
+    values: Settings = {}
+    for argv in commands:
+        options = dict(pairwise(argv)) if tuple(argv[:2]) == ("ip", "link") else {}
+        if "nomaster" in argv:
+            options["master"] = ""
+        if options.get("type") not in {None, "bond", "bridge", "vlan"}:
+            continue
+        for option in filter(options.__contains__, _LINK_OPTIONS):
+            value = options[option]
+            if option == "mode" and bond_mode(value) != "lacp":
+                value = bond_mode(value)
+            # In "ip link set", the keyword before the name of the interface is optional.
+            name = options.get("name") or options.get("dev") or argv[3]
+            values[Key(name, option)] = value
+    return values
+
+
+def wanted_settings(commands: Sequence[Argv], undo: Sequence[Argv]) -> Settings:
+    """Return the settings that some commands change. Raises NoPatchError for an unknown command."""
+    wanted: Settings = {}
+    before = link_options(undo)
+    # If an interface has to be created again, the commands and their undo both restore its other settings.
+    for argv in (argv for argv in commands if argv not in undo):
+        words = [word for word in argv if word != "-6"]
+        if options := link_options([argv]):
+            wanted |= {key: value for key, value in options.items() if before.get(key) != value}
+            wanted |= _new_vlan_parent(words, before)
+        elif words[:2] == ["ip", "address"] and words[2] in {"add", "del"}:
+            key = Key(dict(pairwise(words))["dev"], "address", str(ip_interface(words[3])))
+            wanted[key] = PRESENT if words[2] == "add" else ""
+        elif words[:2] == ["ip", "route"] and "table" not in words:
+            wanted |= _route(words, is_ipv6="-6" in argv)
+        elif words[:3] == ["bridge", "vlan", "add"]:
+            wanted |= _bridge_vlans(words)
+        elif not _only_prepares(words):
+            raise NoPatchError(f"no file setting is known for `{' '.join(argv)}`")
+    return wanted
+
+
+def _new_vlan_parent(words: Argv, before: Settings) -> Settings:
+    """Return the parent of a VLAN interface that did not exist before."""
+    options = dict(pairwise(words[2:]))
+    if options.get("type") != "vlan" or "link" not in options or Key(options["name"], "id") in before:
+        return {}
+    return {Key(options["name"], "parent"): options["link"]}
+
+
+def _only_prepares(words: Argv) -> bool:
+    """Return whether a command changes nothing that a file would specify."""
+    changes_state = tuple(words[:3]) == ("ip", "link", "set") and words[-1] in {"up", "down"}
+    return changes_state or "promote_secondaries" in words[-1]
+
+
+def _route(words: Argv, *, is_ipv6: bool) -> Settings:
+    options = dict(pairwise(words))
+    default = "::/0" if is_ipv6 else "0.0.0.0/0"
+    # The destination follows the type of the route, if there is one.
+    destination = next(word for word in words[3:] if word == "default" or not word.isalpha())
+    network = ip_network(default if destination == "default" else destination, strict=False)
+    key = Key("", "route", f"{network} {options.get('via') or options.get('dev', '')}")
+    return {key: "" if words[2] == "del" else PRESENT}
+
+
+def _bridge_vlans(words: Argv) -> Settings:
+    options = dict(pairwise(words))
+    if "self" in words:  # The network tools add the VLAN of each VLAN interface to its bridge.
+        return {}
+    if "pvid" in words:
+        return {Key(options["dev"], "pvid"): options["vid"]}
+    return {Key(options["dev"], "vid", str(vlan)): PRESENT for vlan in vlans(options["vid"]) or ()}

@@ -1,0 +1,98 @@
+"""Propose patches for broken paths that no peer shows how to repair. The caller must test them."""
+
+from __future__ import annotations
+
+import posixpath
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import replace
+from itertools import permutations, product
+
+from multicast_harness._internal.changes.needs.catalogue import corosync_needs
+from multicast_harness._internal.changes.needs.delivery import Connection
+from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
+from multicast_harness._internal.changes.planned.cluster import ALL_NODES
+from multicast_harness._internal.changes.planned.files import NoPatchError, PlannedFiles
+from multicast_harness._internal.changes.planned.firewalls import CLUSTER_FILE, patch_proxmox_file
+from multicast_harness._internal.changes.planned.network import patch_network
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.ingest.node_firewalls import SiteFirewalls
+from multicast_harness._internal.ingest.site_network.wiring import Card
+from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
+from multicast_harness._internal.site.changes import FilePatch
+from multicast_harness._internal.site.openings import Opening, proxmox_file_rule
+
+_Proposal = tuple[str, str, tuple[FilePatch, ...]]
+"""The node, which is empty for a file of the whole cluster, the description of a change, and its patches."""
+
+
+def mesh_routes(site: Site, state: SiteState) -> Iterator[_Proposal]:
+    """Yield a route to each peer through each card of a routed mesh whose far end no route shows."""
+    cabled = state.setting.direct_cables
+    for node, peer in permutations(state.files, 2):
+        addresses = state.hosts[node].addresses
+        for own, address in product(addresses, link_addresses(state.config, peer).values()):
+            # The cards of a routed mesh share one address.
+            is_shared = sum(other.value == own.value for other in addresses) > 1
+            if (
+                is_shared
+                and Card(node, own.interface) not in cabled
+                and address
+                and address in own.value.network
+            ):
+                files = PlannedFiles(site)
+                with suppress(NoPatchError):
+                    patch_network(
+                        files, node, [["ip", "route", "add", str(address), "dev", own.interface]], []
+                    )
+                    yield node, f"route {address} through {own.interface} on {node}", tuple(files.patches())
+
+
+def proxmox_rules(site: Site, state: SiteState) -> Iterator[_Proposal]:
+    """Yield rules that accept corosync's packets in each file that drops them. Raises NoPatchError."""
+    if not any(member.name.endswith(".fw") for member in PlannedFiles(site).members):
+        return
+    # A listing of the loaded rules does not show from which file a rule comes.
+    configured = SiteFirewalls(site, list(state.hosts), prefer_files=True)
+    firewalls = {name: configured.of(name) for name in state.firewalls}
+    state = replace(state, firewalls=firewalls, shared_firewall=configured.shared)
+    rules_by_file: dict[str, set[str]] = {}
+    for need in corosync_needs(state):
+        peers = tuple(sorted({str(connection.destination) for connection in need.connections}))
+        for each in need.connections:
+            sources = peers if need.link is not None else ()
+            version = each.destination.version
+            opening = Opening(version=version, protocol=each.protocol, ports=(each.port,), sources=sources)
+            for name, direction in _dropping_files(state, each):
+                rules_by_file.setdefault(name, set()).add(proxmox_file_rule(opening, direction))
+    for name, rules in rules_by_file.items():
+        files = PlannedFiles(site)
+        owners = (node for node in state.files if any(own.name == name for own in files.of_host(node)))
+        node, path = ("", CLUSTER_FILE) if name.endswith("cluster.fw") else (next(owners, ""), "")
+        patch_proxmox_file(files, node or ALL_NODES, sorted(rules), path)
+        file = f"host.fw on {node}" if node else posixpath.basename(name)
+        yield node, f"accept the packets of corosync at the top of {file}", tuple(files.patches())
+
+
+def _dropping_files(state: SiteState, connection: Connection) -> Iterator[tuple[str, str]]:
+    """Yield each file of Proxmox VE that drops the first packet of a connection, with "in" or "out"."""
+    hop = state.hosts[connection.sender].next_hop(connection.destination)
+    arrival = state.hosts[connection.receiver].find(connection.destination)
+    if hop is None or arrival is None:
+        return
+    packet = Packet(
+        protocol=connection.protocol,
+        source=connection.source or hop.source,
+        destination=connection.group or connection.destination,
+        source_port=connection.source_port,
+        destination_port=connection.port,
+    )
+    ends = (
+        (connection.sender, Direction.OUT, hop.interface),
+        (connection.receiver, Direction.IN, arrival.interface),
+    )
+    for host, direction, interface in ends:
+        firewall = state.firewall(host)
+        decision = firewall.decide(direction, replace(packet, interface=interface)) if firewall else None
+        if decision is not None and not decision.passes and decision.file.endswith(".fw"):
+            yield decision.file, direction.name.lower()

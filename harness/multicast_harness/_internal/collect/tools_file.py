@@ -1,0 +1,71 @@
+"""The standalone tools file, a zip application with the packages that run on cluster nodes."""
+
+from __future__ import annotations
+
+import io
+import zipfile
+from collections.abc import Iterator
+from importlib.resources import files
+from importlib.resources.abc import Traversable
+
+PARTS = ("collect", "diagnosis", "facts", "net", "probes", "site")
+"""The packages that are bundled into the probe tool archive.
+
+These packages depend only on the standard library, as enforced by the import contract.
+"""
+_MODULES = (
+    "__init__.py",
+    "assumptions.py",
+    "errors.py",
+    "files.py",
+    "secrets",
+    "site_options.py",
+    "streams.py",
+    "terminal.py",
+    "text.py",
+)
+_MAIN = """\
+import sys
+
+if sys.version_info < (3, 11):  # this check must parse in old versions of Python too
+    sys.stderr.write("%s needs Python 3.11 or newer; found %s\\n" % (sys.argv[0], sys.version.split()[0]))
+    sys.exit(6)
+
+from multicast_harness._internal.probes.__main__ import main
+
+sys.exit(main())
+"""
+SHEBANG = b"#!/usr/bin/env python3\n"
+_DATE = (1980, 1, 1, 0, 0, 0)
+
+
+def build_tools_file() -> bytes:
+    """Return the content of the tools file. This also works when running from a tools file."""
+    root = files("multicast_harness")
+    sources = dict(_sources(root / "__init__.py", ()))
+    for name in (*_MODULES, *PARTS):
+        sources.update(_sources(root / "_internal" / name, ("_internal",)))
+    output = io.BytesIO()
+    output.write(SHEBANG)
+    with zipfile.ZipFile(output, "w", zipfile.ZIP_DEFLATED) as archive:
+        archive.writestr(_entry("__main__.py"), _MAIN)
+        for parts in sorted(sources):
+            archive.writestr(_entry("/".join(("multicast_harness", *parts))), sources[parts].read_bytes())
+    return output.getvalue()
+
+
+def _entry(name: str) -> zipfile.ZipInfo:
+    entry = zipfile.ZipInfo(name, _DATE)
+    entry.compress_type = zipfile.ZIP_DEFLATED
+    entry.external_attr = 0o644 << 16
+    return entry
+
+
+def _sources(entry: Traversable, parents: tuple[str, ...]) -> Iterator[tuple[tuple[str, ...], Traversable]]:
+    """Yield each module in or below an entry, with the components of its path."""
+    parts = (*parents, entry.name)
+    if entry.is_dir():
+        for child in entry.iterdir():
+            yield from _sources(child, parts)
+    elif entry.name.endswith(".py"):
+        yield parts, entry

@@ -1,0 +1,12 @@
+"""Diagnosis of multicast faults: matching causes, their evidence, and how to confirm and fix them.
+
+Facts are probe measurements or data extracted by parsers. ``diagnose`` scores the known causes against them
+using ``RULES``, and ``conclusion`` formats the closing lines of a probe tool's output. This package has no
+side effects and uses only the standard library.
+"""
+
+from multicast_harness._internal.diagnosis.causes import Cause, Evidence
+from multicast_harness._internal.diagnosis.conclusion import conclusion
+from multicast_harness._internal.diagnosis.diagnose import diagnose, verdict
+
+__all__ = ["Cause", "Evidence", "conclusion", "diagnose", "verdict"]

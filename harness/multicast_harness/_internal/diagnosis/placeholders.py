@@ -1,0 +1,67 @@
+"""Replace the placeholders in a cause's confirmation command with the names in the evidence."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+
+from multicast_harness._internal.diagnosis.cause_types import Cause
+from multicast_harness._internal.diagnosis.causes import CAUSES_BY_KEY
+from multicast_harness._internal.diagnosis.fact_index import FactIndex
+from multicast_harness._internal.diagnosis.ranking import cited_facts
+from multicast_harness._internal.facts import GroupArrived, GroupJoined, HostAddress
+from multicast_harness._internal.facts.event_kinds import VRRP_EVENTS
+from multicast_harness._internal.facts.hosts import Interface
+from multicast_harness._internal.facts.logs import LogEvent, NodeLog, VrrpMasters
+from multicast_harness._internal.facts.traffic import VrrpInUse
+from multicast_harness._internal.site.hosts import is_for_guests
+
+_WORD = re.compile(r"([ ;])")
+_NAME = re.compile(r"\w[\w.:@-]*")
+_EXAMPLE, _UNKNOWN = "eth0", "INTERFACE"
+
+
+def with_real_names(cause: Cause, case: FactIndex) -> Cause:
+    """Return the cause with the actual interface, nodes and group in its command, if they are known."""
+    if cause.kind.command != CAUSES_BY_KEY[cause.key].command:
+        return cause
+    traffic = case.traffic
+    link = next((site.link for site in cause.sites if site.link), "0")
+    found = next((names for source in _interfaces(cause, case, link) if (names := set(source) - {""})), set())
+    interface = sorted(found) if len(found) == 1 else []
+    listed = {fact.name for fact in case.all(Interface)} | found
+    is_misleading = cause.key.startswith("vrrp") or (bool(listed) and _EXAMPLE not in listed)
+    values = {
+        _EXAMPLE: interface or [_UNKNOWN if is_misleading else _EXAMPLE],
+        _UNKNOWN: interface,
+        "NODE...": [node.address(link) for node in traffic.nodes],
+        "GROUP": [traffic.group] if traffic.nodes else [flow.group for flow in traffic.flows[:1]],
+    }
+
+    def fill(text: str) -> str:
+        return "".join(
+            shlex.join(values[word]) if values.get(word) and all(map(_NAME.fullmatch, values[word])) else word
+            for word in _WORD.split(text)
+        )
+
+    return replace(cause, kind=replace(cause.kind, command=fill(cause.kind.command), at=fill(cause.kind.at)))
+
+
+def _interfaces(cause: Cause, case: FactIndex, link: str) -> Iterator[Iterable[str]]:
+    """Yield groups of candidate interfaces for a cause, starting with the most specific source."""
+    hosts = {site.host for site in cause.sites if site.host}
+    addresses = [fact for fact in case.all(HostAddress) if not hosts or fact.where in hosts]
+    if cause.key.startswith("vrrp"):
+        yield (fact.interface for fact in cited_facts(cause) if isinstance(fact, LogEvent | VrrpMasters))
+        yield (e.interface for log in case.all(NodeLog) for e in log.events if e.kind in VRRP_EVENTS)
+        yield (fact.interface for fact in case.all(VrrpInUse))
+    else:
+        if "ethtool" in cause.kind.command:
+            # The address can be on a bridge or a bond, but ethtool needs the adapter.
+            yield (site.interface for site in cause.sites)
+        yield (case.traffic.interface(host, link) for host in {fact.where for fact in addresses})
+        yield (site.interface for site in cause.sites)
+        yield (fact.interface for fact in cited_facts(cause) if isinstance(fact, GroupJoined | GroupArrived))
+    yield (fact.interface for fact in addresses if not is_for_guests(fact.interface))

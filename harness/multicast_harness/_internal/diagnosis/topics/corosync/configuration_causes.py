@@ -1,0 +1,157 @@
+"""Causes in the configuration of corosync and in the names that it resolves, with their evidence."""
+
+from __future__ import annotations
+
+from multicast_harness._internal.diagnosis.cause_types import KnownCause, Level
+from multicast_harness._internal.diagnosis.graded_findings import graded
+from multicast_harness._internal.diagnosis.rule_types import Weight, define, rule
+from multicast_harness._internal.diagnosis.topics.corosync import (
+    consistency_findings as consistency,
+)
+from multicast_harness._internal.diagnosis.topics.corosync import corosync_findings as corosync
+from multicast_harness._internal.diagnosis.topics.corosync import log_findings as logs
+from multicast_harness._internal.diagnosis.topics.corosync import rejected_settings
+from multicast_harness._internal.diagnosis.topics.firewall import firewall_findings as firewalls
+from multicast_harness._internal.diagnosis.topics.hosts import address_findings as addresses
+from multicast_harness._internal.diagnosis.topics.hosts import log_host_findings as host_logs
+from multicast_harness._internal.diagnosis.topics.multicast import host_findings as hosts
+from multicast_harness._internal.facts.event_kinds import EventKind as K
+
+W = Weight
+_NO_MULTICAST = ("snooping-without-querier", "all-multicast-filtered", "switches-keep-groups-apart")
+_UNREACHABLE = ("qdevice-no-vote", "node-absent", "node-deaf", "node-mute")
+_STARTUP = ("corosync-stopped", "on-loopback")
+_OUTSIDE = "no node failed to connect, so the sender may be outside the cluster"
+
+ON_LOOPBACK = define(
+    KnownCause(
+        key="on-loopback",
+        title=(
+            "corosync is bound to 127.0.0.1: its interface was down, or its configured address does not "
+            "belong to this host"
+        ),
+        command="corosync-cfgtool -s; ip -br address; getent hosts $(hostname)",
+        at="on the affected host",
+        tells="check whether the host has an address in the network specified in corosync.conf",
+        remedy="bring the interface up before corosync starts, and correct bindnetaddr, ring0_addr or"
+        " /etc/hosts; then restart corosync on that host",
+        catalogue="cluster/starts-before-its-interface",
+    ),
+    rule(W.PROVES, hosts.find_corosync_on_loopback,
+         "other nodes cannot reach corosync on a loopback address"),
+    *graded(addresses.find_loopback_names, "corosync binds to the address that the name resolves to"),
+    rule(W.POINTS, host_logs.find_loopback_ring_addresses,
+         "corosync uses the first address to which a name resolves"),
+)  # fmt: skip
+
+CONFIG_MISMATCH = define(
+    KnownCause(
+        key="config-mismatch",
+        title="the nodes have different corosync configurations",
+        command="sha256sum /etc/corosync/corosync.conf",
+        at="on all nodes",
+        tells="the output must be the same on all nodes",
+        remedy="install the same corosync.conf on all nodes, and restart corosync where it changed",
+        explains=(
+            "address-rejected",
+            "crypto-mismatch",
+            "no-route",
+            *_STARTUP,
+            *_UNREACHABLE,
+            *_NO_MULTICAST,
+        ),
+    ),
+    *graded(corosync.find_differing_settings, "all nodes must have the same configuration"),
+    *graded(corosync.find_differing_versions,
+            "the major versions of corosync are not compatible on the wire"),
+    *graded(corosync.find_differing_names, "each node resolves the names in the node list itself"),
+    rule(W.POINTS, logs.find_bad_packets(K.FOREIGN_PACKET, is_decisive=True),
+         "the sender uses another transport, version or encryption setting"),
+    rule(W.SUGGESTS, logs.find_bad_packets(K.FOREIGN_PACKET, is_decisive=False), _OUTSIDE),
+    rule(W.PROVES, logs.find_stale_configurations,
+         "corosync exits if it joins nodes that have a higher config_version"),
+    rule(W.POINTS, consistency.find_differing_config_versions, "all nodes must have the same configuration"),
+)  # fmt: skip
+
+CRYPTO_MISMATCH = define(
+    KnownCause(
+        key="crypto-mismatch",
+        title="a sender uses a different key, different crypto settings or an incompatible version",
+        command="cd /etc/corosync; sha256sum authkey; grep -E 'crypto_|secauth' corosync.conf; corosync -v",
+        at="on every node",
+        tells="the output must be the same on all nodes; if it is, the sender belongs to another cluster",
+        remedy="copy authkey and corosync.conf from a working node, and restart corosync on the other node",
+        explains=("config-mismatch",),
+        needs_site=True,
+    ),
+    *graded(corosync.find_differing_crypto,
+            "a node discards packets that it cannot decrypt and authenticate"),
+    rule(W.PROVES, logs.find_bad_packets(K.CRYPTO_ERROR, is_decisive=True),
+         "the packets arrive, but another key, cipher, hash or packet format was used"),
+    rule(W.SUGGESTS, logs.find_bad_packets(K.CRYPTO_ERROR, is_decisive=False), _OUTSIDE),
+)  # fmt: skip
+
+NODE_NAME_UNRESOLVED = define(
+    KnownCause(
+        key="node-name-unresolved",
+        title="the node's name resolves to no address or only to loopback, so /etc/pve is not mounted",
+        command="getent hosts $(hostname); ip -br address",
+        at="on the affected node",
+        tells="the name must resolve to one of the node's addresses outside 127.0.0.0/8",
+        remedy="map the node's name to its own address in /etc/hosts, and restart pve-cluster",
+    ),
+    rule(W.PROVES, logs.find_unresolved_names,
+         "pmxcfs needs an address other than loopback for the host name"),
+)  # fmt: skip
+
+ADDRESS_REJECTED = define(
+    KnownCause(
+        key="address-rejected",
+        title="a node sends from an address that is not the one in the node list",
+        command="grep _addr /etc/corosync/corosync.conf; ip -br address",
+        at="on every node",
+        tells="find the owner of the rejected address, and compare the address with its ring addresses",
+        remedy=(
+            "make the node list and the node's address agree on all nodes, then restart corosync on each "
+            "node, because a reload does not change addresses; remove any NAT between the nodes, and "
+            "stop corosync on a host that was removed from the cluster"
+        ),
+        explained_by=("config-mismatch", "address-missing"),
+    ),
+    rule(W.PROVES, firewalls.find_translated_sources,
+         "corosync accepts packets only from the addresses in its node list"),
+    rule(W.PROVES, consistency.find_rejected_senders,
+         "corosync accepts packets only from the addresses in its node list"),
+    rule(W.SUGGESTS, logs.find_bad_packets(K.PACKET_REJECTED, is_decisive=False), _OUTSIDE),
+)  # fmt: skip
+
+COROSYNC_CONFIG_INVALID = define(
+    KnownCause(
+        key="corosync-config-invalid",
+        title="corosync rejected its configuration",
+        command="corosync -t",
+        at="on the affected node",
+        tells="the output names the invalid setting",
+        remedy="correct /etc/corosync/corosync.conf, and start corosync",
+        explains=("corosync-stopped", "config-mismatch", "node-crashed"),
+        explained_by=("address-missing",),
+    ),
+    *graded(rejected_settings.find_rejected_settings, "corosync checks its configuration whenever it starts"),
+    rule(W.PROVES, logs.find_config_errors,
+         "corosync does not start with, or reload, an invalid configuration"),
+)  # fmt: skip
+
+EXPECTED_VOTES_LOWERED = define(
+    KnownCause(
+        key="expected-votes-lowered",
+        title="a minority of the nodes has quorum, because the expected votes were lowered",
+        command="corosync-quorumtool -s",
+        at="on each missing node",
+        tells="if a missing node also has quorum, the cluster has a split brain",
+        remedy="keep the missing nodes' services stopped until these nodes have rejoined the cluster",
+        level=Level.SYMPTOM,
+    ),
+    rule(W.PROVES, consistency.find_lowered_votes,
+         "`pvecm expected` and `corosync-quorumtool -e` override the protection against a split brain"),
+    rule(W.POINTS, consistency.find_lone_quorate_nodes, "a node that expects one vote has quorum on its own"),
+)  # fmt: skip

@@ -1,0 +1,37 @@
+"""Checks for cluster services that run but make no progress."""
+
+from __future__ import annotations
+
+from multicast_harness._internal.diagnosis.cause_types import FaultSite
+from multicast_harness._internal.diagnosis.fact_index import FactIndex
+from multicast_harness._internal.diagnosis.findings import make_finding
+from multicast_harness._internal.diagnosis.topics.corosync.log_findings import (
+    Findings,
+    cite,
+    describe,
+)
+from multicast_harness._internal.facts.event_kinds import CPG_BLOCKED, EventKind
+from multicast_harness._internal.facts.text import name_node, name_nodes
+
+
+def find_stalled_procedures(case: FactIndex) -> Findings:
+    """Find procedures that did not complete within their time limit."""
+    for unfinished in case.timeline.unfinished:
+        start = unfinished.start
+        if unfinished.is_stalled:
+            time = case.timeline.format_time(start.time_s)
+            yield make_finding(
+                f"on {name_nodes([start.where])} at {time}, {unfinished.describe()}",
+                (start,),
+                site=FaultSite(host=name_node(start.where)),
+                title=f"{start.procedure.label.format(start.target)} stalled",
+                command=start.procedure.command,
+            )
+
+
+def find_blocked_messages(case: FactIndex) -> Findings:
+    """Find incidents in which pmxcfs could not send messages, and for which no log of corosync is given."""
+    for incident in case.timeline.current:
+        events = [event for event in incident.events if event.detail == CPG_BLOCKED]
+        if events and all(event.kind is EventKind.SERVICE_ERROR for event in incident.events):
+            yield make_finding(describe(case.timeline, events[0]), cite(events))

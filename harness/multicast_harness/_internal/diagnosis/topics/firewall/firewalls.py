@@ -1,0 +1,158 @@
+"""Evaluates host firewalls for the default flows, and expresses the results as ``HostFilter`` facts.
+
+A parser knows only one listing, so it tries every interface and source network that the rules name. The
+diagnosis repeats the evaluation with the host's whole ruleset, the cluster's interfaces and its peers.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from itertools import product
+
+from multicast_harness._internal.diagnosis.fact_index import FactIndex
+from multicast_harness._internal.diagnosis.topics.firewall.flows import (
+    DEFAULT_FLOWS,
+    HostFlow,
+    cluster_interfaces,
+)
+from multicast_harness._internal.diagnosis.topics.firewall.host_firewall import (
+    Drop,
+    Extent,
+    host_firewalls,
+)
+from multicast_harness._internal.diagnosis.topics.hosts.endpoints import flow_endpoints
+from multicast_harness._internal.facts import (
+    Family,
+    Filtered,
+    HostFilter,
+    Origin,
+    ProbeFigures,
+)
+from multicast_harness._internal.facts.canonical import parse_ip_address
+from multicast_harness._internal.facts.firewall import FirewallRules
+from multicast_harness._internal.net.protocols.firewall.outcomes import TooManyRulesError
+from multicast_harness._internal.net.protocols.probes.program import Cast
+from multicast_harness._internal.site.flows import FlowOrigin
+
+
+def make_filter(family: Family, traffic: Filtered, drops: Mapping[Origin, Drop | None]) -> HostFilter:
+    """Summarise a result of ``drops_by_origin``, quoting a rule that is certain to drop, if there is one."""
+    drop = min(filter(None, drops.values()), key=lambda drop: drop.extent.value)
+    return HostFilter(
+        where=drop.firewall.where,
+        at=drop.firewall.at,
+        drops=traffic,
+        family=family,
+        words=drop.rule,
+        origins=() if all(origin.drops for origin in drops) else _simplify_origins(tuple(drops)),
+    )
+
+
+def _simplify_origins(origins: tuple[Origin, ...]) -> tuple[Origin, ...]:
+    """Merge firewall results that differ only in an incoming interface or source network that has
+    no effect.
+    """
+    by_place = {(origin.interface, origin.network): origin.drops for origin in origins}
+    if all(by_place["", origin.network] == origin.drops for origin in origins):
+        origins = tuple(origin for origin in origins if not origin.interface)
+    if all(by_place[origin.interface, ""] == origin.drops for origin in origins):
+        origins = tuple(origin for origin in origins if not origin.network)
+    return origins
+
+
+def host_filters(case: FactIndex) -> list[HostFilter]:
+    """Return the ``HostFilter`` facts, and the drops that no parser could see. Use ``case.derived``.
+
+    Such a drop depends on the outgoing interface, on an IP set or on the rules of another listing.
+    """
+    filters = list(case.all(HostFilter))
+    known = {(fact.where, fact.drops) for fact in filters if fact.family is case.family}
+    for host, firewall in case.derived(host_firewalls).items():
+        for traffic, flow in DEFAULT_FLOWS[case.family].items():
+            if traffic is not Filtered.PROBE and (host, traffic) not in known:
+                drops = [firewall.drop(own) for own in _cluster_flows(case, host, flow)]
+                if all(drop and drop.extent is Extent.ALL for drop in drops):
+                    filters.append(make_filter(case.family, traffic, {Origin(drops=True): drops[0]}))
+    return filters
+
+
+def drops_cluster_traffic(case: FactIndex, one: HostFilter) -> bool | None:
+    """Return whether a firewall drops the cluster's packets, or None if this is unknown."""
+    listing = cited_listing(case, one)
+    origins = one.origins if listing is None else _cluster_origins(case, one, listing)
+    verdicts = {origin.drops for origin in origins} or {True}
+    return verdicts.pop() if len(verdicts) == 1 else None
+
+
+def is_superseded(case: FactIndex, one: HostFilter) -> bool:
+    """Return whether a result is superseded by a result for the real group, or by a more detailed listing."""
+    flows, is_data = case.traffic.flows, one.drops in {Filtered.MULTICAST, Filtered.SENT}
+    if (listing := cited_listing(case, one)) is None:
+        return is_data and any(flow.is_specified or flow.origins["group"] is FlowOrigin.LOG for flow in flows)
+    if is_data and (flows or _knows_group(case)):
+        return True
+    if flows and not case.traffic.has_cluster and not _needs_reports(case, one):
+        return True
+    is_used = case.derived(host_firewalls)[one.where].uses_all_of(listing)
+    return not is_used and drops_cluster_traffic(case, one) is False
+
+
+def cited_listing(case: FactIndex, fact: HostFilter | FirewallRules) -> FirewallRules | None:
+    """Return the listing that contains the line of a fact. A logged drop has no listing."""
+    for listing in case.all(FirewallRules):
+        is_same_input = (
+            listing.where == fact.where and listing.at and fact.at and listing.at.source == fact.at.source
+        )
+        if is_same_input and any(fact.at and rule.line == fact.at.line for rule in listing.rules):
+            return listing
+    return None
+
+
+def _needs_reports(case: FactIndex, one: HostFilter) -> bool:
+    """Return whether a host must report a membership. Switches flood the groups in 224.0.0.0/24."""
+    return any(
+        end.host.name == one.where
+        and (end.receives or end.routes)
+        and (end.flow.version == 6) == (one.family is Family.MLD)
+        and not end.flow.group.startswith("224.0.0.")
+        for end in case.derived(flow_endpoints)
+    )
+
+
+def _knows_group(case: FactIndex) -> bool:
+    return case.traffic.transport == "udp" and bool(parse_ip_address(case.traffic.group))
+
+
+def _cluster_origins(case: FactIndex, one: HostFilter, listing: FirewallRules) -> list[Origin]:
+    """Return the effect of a listing for each interface and source that the cluster's packets may have."""
+    firewall, flows = case.derived(host_firewalls)[one.where], DEFAULT_FLOWS[one.family]
+    has_received_probe = not flows[one.drops].is_outgoing and any(
+        result.received and result.cast is Cast.MULTICAST and case.may_be_same_host(result.where, one.where)
+        for result in case.all(ProbeFigures)
+    )
+    probe = flows.get(Filtered.PROBE, flows[Filtered.MULTICAST])
+    origins: list[Origin] = []
+    plausible: list[Origin] = []
+    try:
+        for flow in _cluster_flows(case, one.where, flows[one.drops]):
+            results = firewall.drops_by_origin(flow, listing)
+            # The cluster's packets do not take a path on which the probe would have been dropped.
+            alike = replace(probe, interface=flow.interface, source=flow.source if flow.version == 4 else "")
+            blocked = firewall.drops_by_origin(alike) if has_received_probe else {}
+            origins += results
+            plausible += (origin for origin in results if replace(origin, drops=True) not in blocked)
+    except TooManyRulesError:
+        return list(one.origins)
+    return plausible or origins
+
+
+def _cluster_flows(case: FactIndex, host: str, flow: HostFlow) -> Iterator[HostFlow]:
+    """Yield a default flow for each cluster interface and probe peer, as far as the input shows them."""
+    peers = (address for result in case.all(ProbeFigures) for address in parse_ip_address(result.peer))
+    sources = dict.fromkeys(str(address) for address in peers if address.version == flow.version)
+    has_peer = bool(sources) and not flow.is_outgoing and not flow.source
+    for interface, source in product(
+        cluster_interfaces(case, host) or [""], sources if has_peer else [flow.source]
+    ):
+        yield replace(flow, interface=interface, source=source)

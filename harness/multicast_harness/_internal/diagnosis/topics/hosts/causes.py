@@ -1,0 +1,281 @@
+"""Causes in the interfaces, addresses, routes and kernel of a host, with their evidence."""
+
+from __future__ import annotations
+
+from multicast_harness._internal.diagnosis.cause_types import (
+    KnownCause,
+    Provided,
+)
+from multicast_harness._internal.diagnosis.graded_findings import graded
+from multicast_harness._internal.diagnosis.rule_types import Weight, define, rule
+from multicast_harness._internal.diagnosis.topics.corosync import (
+    consistency_findings as consistency,
+)
+from multicast_harness._internal.diagnosis.topics.corosync import log_findings as logs
+from multicast_harness._internal.diagnosis.topics.hosts import address_findings as addresses
+from multicast_harness._internal.diagnosis.topics.hosts import fragment_findings as fragments
+from multicast_harness._internal.diagnosis.topics.hosts import log_host_findings as host_logs
+from multicast_harness._internal.diagnosis.topics.hosts import path_findings as paths
+from multicast_harness._internal.diagnosis.topics.hosts.configured_state import (
+    Part,
+    find_deviations,
+    find_renamed_adapters,
+)
+from multicast_harness._internal.diagnosis.topics.multicast import flow_findings as flows
+from multicast_harness._internal.diagnosis.topics.multicast import host_findings as hosts
+from multicast_harness._internal.diagnosis.topics.ports import port_findings as ports
+from multicast_harness._internal.diagnosis.topics.simulation import predicted, unconfirmed
+from multicast_harness._internal.diagnosis.topics.vrrp import router_findings as routers
+from multicast_harness._internal.facts.event_kinds import EventKind as K
+
+W = Weight
+_NO_MULTICAST = ("snooping-without-querier", "all-multicast-filtered", "switches-keep-groups-apart")
+_UNREACHABLE = ("qdevice-no-vote", "node-absent", "node-deaf", "node-mute")
+_STARTUP = ("corosync-stopped", "on-loopback")
+_NOT_APPLIED = "the running state differs from the network configuration"
+_COINCIDES = "the message coincides with the failure"
+_UNCERTAIN = "the logs do not tie the message to a failure of this node"
+_ALSO_AFTER_CARRIER_LOSS = "drivers reset an adapter after a hang, but also after a loss of carrier"
+
+HOST_IGNORES = define(
+    KnownCause(
+        key="host-ignores",
+        title=(
+            "the host drops incoming multicast because of rp_filter, a join on the wrong interface, or a "
+            "firewall"
+        ),
+        command="nstat -az TcpExtIPReversePathFilter; ip maddr; nft list ruleset",
+        at="on the affected host",
+        tells=(
+            "the nstat counter increases when rp_filter drops packets, ip maddr shows the interface on "
+            "which the group is joined, and nft shows the firewall rules"
+        ),
+        remedy=(
+            "join the group on the cluster interface, or route the cluster network through that interface; "
+            "set rp_filter to 2 if routing is asymmetric"
+        ),
+        catalogue="hosts/reverse-path-filter",
+    ),
+    rule(W.PROVES, hosts.find_loss_inside_host,
+         "the datagrams were dropped inside the host, between the interface and the application"),
+    rule(W.POINTS, hosts.find_join_on_wrong_interface,
+         "an application receives a group only on the interface on which it joined"),
+    *graded(flows.at_endpoints(flows.find_misplaced_join),
+            "an application receives a group only on the interface on which it joined"),
+    *graded(flows.at_endpoints(flows.find_reverse_path_failure),
+            "rp_filter drops a packet unless the route back to its source matches"),
+    rule(W.FITS, hosts.find_strict_rp_filter,
+         "strict rp_filter drops a packet if the route back to its source uses another interface"),
+    rule(W.SUGGESTS, hosts.find_rp_filter_drops, "packets dropped by rp_filter never reach an application"),
+    rule(W.AGAINST, hosts.filter_drops_multicast, "the firewall alone explains the loss"),
+    *graded(addresses.find_reverse_path_failures,
+            "strict rp_filter drops a packet if the route back to its source uses another interface"),
+)  # fmt: skip
+
+HOST_TOO_BUSY = define(
+    KnownCause(
+        key="host-too-busy",
+        title="a host was overloaded and did not schedule corosync in time",
+        command="journalctl -u corosync | grep -i schedul; vmstat 1",
+        at="on the affected host",
+        tells=(
+            "look for scheduling pauses longer than the token timeout, and check which processes were "
+            "using the CPU at that time"
+        ),
+        remedy=(
+            "reduce the load on the host, or raise the token timeout in corosync.conf on all nodes and "
+            "reload it with `corosync-cfgtool -R`"
+        ),
+    ),
+    rule(W.PROVES, logs.find_pauses(is_decisive=True), "corosync cannot respond while it is not scheduled"),
+    rule(W.PROVES, logs.without_logs(hosts.find_corosync_scheduling_pause),
+         "corosync cannot respond while it is not scheduled"),
+    rule(W.FITS, logs.find_pauses(is_decisive=False), "the pause does not account for the whole incident"),
+    rule(W.POINTS, host_logs.find_kernel_events(K.LOCKUP), _COINCIDES),
+    rule(W.SUGGESTS, host_logs.find_kernel_events(K.OUT_OF_MEMORY), _COINCIDES),
+)  # fmt: skip
+
+INTERFACE_DOWN = define(
+    KnownCause(
+        key="interface-down",
+        title="an interface that carries cluster traffic is down or has no carrier",
+        command="ip link show INTERFACE",
+        tells="a working interface has the flags UP and LOWER_UP",
+        remedy="bring the interface up, and check its cable and its switch port",
+        explains=(
+            "address-missing",
+            "no-route",
+            "host-ignores",
+            "bridge-port-blocked",
+            *_STARTUP,
+            *_UNREACHABLE,
+            *_NO_MULTICAST,
+        ),
+        explained_by=("port-disabled", "adapter-hang", "link-flapping"),
+    ),
+    rule(W.SUGGESTS, fragments.if_addresses_unknown(hosts.find_cluster_formation_failure),
+         "corosync cannot send on an interface that is down"),
+    *graded(paths.find_interfaces_down, "no frame passes an interface in this state"),
+    *graded(fragments.find_dead_interfaces,
+            "the input does not show whether the cluster uses this interface"),
+)  # fmt: skip
+
+ADAPTER_RENAMED = define(
+    KnownCause(
+        key="adapter-renamed",
+        title="a network adapter has a new name, but the node's files use the old one",
+        command="ip -d link; journalctl -k | grep 'renamed from'",
+        at="on the affected node",
+        tells="the old name is missing, and an adapter with the new name is down",
+        remedy="replace the old name in the network and firewall files, and apply them",
+        explains=(
+            "interface-down",
+            "address-missing",
+            "no-route",
+            "bridge-port-blocked",
+            "bond-degraded",
+            *_STARTUP,
+            *_UNREACHABLE,
+            *_NO_MULTICAST,
+        ),
+    ),
+    *graded(find_renamed_adapters, "a network tool cannot configure an adapter under a former name"),
+)  # fmt: skip
+
+ADDRESS_MISSING = define(
+    KnownCause(
+        key="address-missing",
+        title="a node's ring address is missing or has the wrong prefix length",
+        command="ip -br address; grep _addr /etc/corosync/corosync.conf",
+        tells=(
+            "each ring address of the node must be listed, with the same prefix length as on the other nodes"
+        ),
+        remedy="assign the address to the cluster interface, or correct corosync.conf; then restart corosync",
+        explains=("no-route", "host-ignores", "address-rejected", *_STARTUP, *_UNREACHABLE, *_NO_MULTICAST),
+        explained_by=("config-mismatch",),
+    ),
+    rule(W.SUGGESTS, fragments.if_addresses_unknown(hosts.find_cluster_formation_failure),
+         "corosync cannot receive on an address that the node does not have"),
+    *graded(addresses.find_missing_addresses, "corosync sends and receives only on its configured addresses"),
+    *graded(addresses.find_wrong_prefixes,
+            "the prefix length determines which addresses a host regards as local"),
+    *graded(addresses.find_other_bound_addresses, "the peers send to the address in the node list"),
+    *graded(find_deviations(Part.ADDRESS), _NOT_APPLIED),
+    unconfirmed("address-missing"),
+)  # fmt: skip
+
+NO_ROUTE = define(
+    KnownCause(
+        key="no-route",
+        title="a node has no usable route to a peer or to a group",
+        command="ip route get ADDRESS",
+        tells="the output must name the cluster interface, and no gateway for a peer in the same subnet",
+        remedy="add the missing route, or delete the route that diverts the traffic",
+        explains=("address-rejected", *_UNREACHABLE, *_NO_MULTICAST),
+        explained_by=("host-ignores",),
+    ),
+    *graded(addresses.find_bad_routes, "the routing table decides where corosync's unicast packets go"),
+    *graded(fragments.find_diverted_lookups,
+            "packets for a peer that enter an overlay bypass the cluster's network"),
+    *graded(addresses.find_unroutable_groups,
+            "unless a program selects an interface, the kernel uses the interface of the group's route"),
+    *graded(flows.at_endpoints(flows.find_wrong_multicast_route),
+            "the kernel forwards a group only from the incoming to the outgoing interfaces of its route"),
+    *graded(flows.at_endpoints(flows.find_wrong_group_route),
+            "unless a program selects an interface, the kernel uses the interface of the group's route"),
+)  # fmt: skip
+
+DUPLICATE_ADDRESS = define(
+    KnownCause(
+        key="duplicate-address",
+        title="two devices use the same address, or a neighbour entry is wrong",
+        command="ip neigh show",
+        tells="compare the MAC address of each peer with the address of the peer's own interface",
+        remedy="give each device a unique address, and delete the wrong neighbour entry",
+        explains=("address-rejected", *_UNREACHABLE),
+    ),
+    *graded(addresses.find_duplicate_addresses,
+            "the peers send their packets to whichever device answered last"),
+    *graded(addresses.find_wrong_neighbours, "packets for the peer are sent to that MAC address"),
+    rule(W.PROVES, consistency.find_shared_ring_addresses, "corosync identifies each node by its address"),
+    rule(W.SUGGESTS, routers.find_other_shared_addresses, "only one host may hold a floating address"),
+)  # fmt: skip
+
+BRIDGE_PORT_BLOCKED = define(
+    KnownCause(
+        key="bridge-port-blocked",
+        title="a bridge on a node does not forward the cluster's traffic",
+        command="bridge -d link show; bridge vlan show",
+        tells=(
+            "the uplink must be a forwarding port of the bridge, and both must be members of the "
+            "cluster's VLAN"
+        ),
+        remedy="correct the settings of the bridge port",
+        explains=("no-route", *_UNREACHABLE, *_NO_MULTICAST),
+    ),
+    *graded(find_deviations(Part.BRIDGE_PORT), _NOT_APPLIED),
+    *graded(paths.find_blocked_bridges, "the bridge drops the frames inside the host"),
+    *predicted("bridge-port-blocked"),
+)  # fmt: skip
+
+BOND_DEGRADED = define(
+    KnownCause(
+        key="bond-degraded",
+        title="a bond has lost a member or its LACP partner",
+        command="cat /proc/net/bonding/*",
+        tells="every member must have the MII status up and, with LACP, a partner and the same aggregator ID",
+        remedy="restore the member's link, and configure the switch ports as one LACP group",
+        explained_by=("port-disabled", "lag-mode-mismatch", "adapter-hang"),
+    ),
+    rule(W.SUGGESTS, ports.find_degraded_lags,
+         "the LAG has less redundancy than it was configured with", is_ambiguous=True),
+    *graded(paths.find_degraded_bonds, "the bond has less redundancy than it was configured with"),
+    *graded(find_deviations(Part.BOND_MEMBER), _NOT_APPLIED),
+    rule(W.SUGGESTS, host_logs.find_kernel_events(K.BOND_ERROR), _COINCIDES),
+    rule(W.FITS, host_logs.find_kernel_events(K.BOND_ERROR, is_decisive=False), _UNCERTAIN),
+)  # fmt: skip
+
+ADAPTER_HANG = define(
+    KnownCause(
+        key="adapter-hang",
+        title="a network adapter or its driver hangs",
+        command="journalctl _TRANSPORT=kernel | grep -iE 'hang|watchdog|timeout|reset'; ethtool -i eth0",
+        at="on the affected node",
+        tells="check whether each hang coincides with a link failure, and note the driver and the firmware",
+        remedy="update the driver and the firmware, or disable segmentation offload on the adapter",
+        explains=("interface-errors", "interface-down"),
+    ),
+    rule(W.PROVES, host_logs.find_kernel_events(K.ADAPTER_HANG), _COINCIDES),
+    rule(W.SUGGESTS, host_logs.find_kernel_events(K.ADAPTER_HANG, is_decisive=False), _UNCERTAIN),
+    rule(W.SUGGESTS, host_logs.find_kernel_events(K.ADAPTER_RESET), _ALSO_AFTER_CARRIER_LOSS),
+    rule(W.FITS, host_logs.find_kernel_events(K.ADAPTER_RESET, is_decisive=False), _ALSO_AFTER_CARRIER_LOSS),
+)  # fmt: skip
+
+CONNTRACK_FULL = define(
+    KnownCause(
+        key="conntrack-full",
+        title="the connection tracking table was full, so the kernel dropped packets",
+        command="sysctl net.netfilter.nf_conntrack_count net.netfilter.nf_conntrack_max",
+        at="on the affected node",
+        tells="packets of new flows are dropped while the count is at the maximum",
+        remedy="raise net.netfilter.nf_conntrack_max, or exempt corosync's ports with a notrack rule",
+        remedy_if_provided=(
+            (Provided.NO_CLUSTER, "raise net.netfilter.nf_conntrack_max, or add a notrack rule"),
+        ),
+    ),
+    rule(W.POINTS, host_logs.find_kernel_events(K.CONNTRACK_FULL), _COINCIDES),
+    rule(W.FITS, host_logs.find_kernel_events(K.CONNTRACK_FULL, is_decisive=False), _UNCERTAIN),
+)  # fmt: skip
+
+NEIGHBOUR_OVERFLOW = define(
+    KnownCause(
+        key="neighbour-overflow",
+        title="the neighbour table overflowed, so the host could not resolve its peers",
+        command="ip neighbour show | wc -l; sysctl -a 2>/dev/null | grep gc_thresh3",
+        at="on the affected node",
+        tells="new neighbours cannot be added while their number is at gc_thresh3",
+        remedy="raise net.ipv4.neigh.default.gc_thresh3, or the same setting for IPv6",
+    ),
+    rule(W.POINTS, host_logs.find_kernel_events(K.NEIGHBOUR_OVERFLOW), _COINCIDES),
+    rule(W.FITS, host_logs.find_kernel_events(K.NEIGHBOUR_OVERFLOW, is_decisive=False), _UNCERTAIN),
+)  # fmt: skip

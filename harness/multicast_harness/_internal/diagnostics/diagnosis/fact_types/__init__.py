@@ -1,1 +1,0 @@
-"""The facts that the readers extract from command output, configurations and logs, by topic."""

@@ -1,7 +1,0 @@
-"""``asmping``: the equivalent of ``ssmping`` for any-source multicast."""
-
-from __future__ import annotations
-
-from multicast_harness._internal.diagnostics.tools.ssmping import main_asmping as main
-
-__all__ = ["main"]

@@ -1,0 +1,57 @@
+"""Compare the settings of two switches, to test whether commands have the intended effect."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from multicast_harness._internal.emit.changes import DEFAULT_MTU
+from multicast_harness._internal.emit.settings import settings_of
+from multicast_harness._internal.scenario.sections.switches import Switch
+from multicast_harness._internal.site.changes import SettingKey
+from multicast_harness._internal.site.port_flags import PORT_FLAGS
+
+UNTAGGED_VLAN, ALLOWED = "untagged VLAN", "allowed"
+_PORT_KEYS = (
+    "mode",
+    "state",
+    "lacp",
+    "lacp_rate",
+    "portfast",
+    "acl_in",
+    "acl_out",
+    *(flag.key for flag in PORT_FLAGS),
+)
+
+
+def comparable_settings(switch: Switch, vlans: Collection[int], mtu: int | None) -> dict[SettingKey, object]:
+    """Return the settings of a switch in a form that does not depend on their notation.
+
+    Only the membership of the ports in ``vlans`` is listed. ``mtu`` is the MTU of the network.
+    """
+    found: dict[SettingKey, object] = {}
+    for setting, value in settings_of(switch).items():
+        if setting.key != "mtu":
+            name = f"{setting.key} {setting.group}".strip()
+            found[SettingKey(name, setting.vlan, setting.port)] = value
+    for number, vlan in (switch.vlans or {}).items():
+        found[SettingKey("state", number)] = vlan.state
+        found[SettingKey("svi", number)] = vlan.svi
+    found[SettingKey("stp")] = switch.stp
+    for name, entries in switch.acls.items():
+        found[SettingKey(f"acl {name}")] = tuple(entry.model_copy(update={"line": ""}) for entry in entries)
+    for name, port in switch.ports.items():
+        for key in _PORT_KEYS:
+            found[SettingKey(key, port=name)] = getattr(port, key)
+        found[SettingKey("mtu", port=name)] = port.mtu or switch.mtu or mtu or DEFAULT_MTU
+        is_trunk = port.mode == "trunk"
+        found[SettingKey(UNTAGGED_VLAN, port=name)] = port.native if is_trunk else port.vlan
+        for number in vlans:
+            found[SettingKey(ALLOWED, number, name)] = is_trunk and port.allows(number)
+    return found
+
+
+def changed_values(
+    old: dict[SettingKey, object], new: dict[SettingKey, object]
+) -> tuple[tuple[SettingKey, object], ...]:
+    """Return the new value of each setting that differs. The value of a removed setting is None."""
+    return tuple((key, new.get(key)) for key in {**old, **new} if old.get(key) != new.get(key))

@@ -1,0 +1,43 @@
+"""Writes the commands that turn one version of a switch's configuration into another, and their undo.
+
+Each platform family has a dialect, which compares the two versions and enters commands into a ticket editor
+until they agree. The finished commands are then replayed in a new editor. They are returned only if the
+result equals the intended version, both line by line and for the parser. No device is contacted.
+"""
+
+from multicast_harness._internal.emit.differences.checks import Check, list_checks
+from multicast_harness._internal.emit.differences.model import ALL_LINKS, Script
+from multicast_harness._internal.emit.differences.verification import (
+    Applied,
+    apply_commands,
+    intermediate_configurations,
+    verify_commands,
+)
+from multicast_harness._internal.emit.differences.versions import parse_text, supports
+from multicast_harness._internal.emit.differences.writer import (
+    SwitchChange,
+    alternative_scripts,
+    confirmation,
+    made_tentative,
+    settings_differ,
+    write_change,
+)
+
+__all__ = [
+    "ALL_LINKS",
+    "Applied",
+    "Check",
+    "Script",
+    "SwitchChange",
+    "alternative_scripts",
+    "apply_commands",
+    "confirmation",
+    "intermediate_configurations",
+    "list_checks",
+    "made_tentative",
+    "parse_text",
+    "settings_differ",
+    "supports",
+    "verify_commands",
+    "write_change",
+]

@@ -1,0 +1,130 @@
+"""Validates a platform file, and reports each error with its position in the file."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence, Set
+from dataclasses import fields
+
+from pydantic import TypeAdapter, ValidationError
+from pydantic_core import ErrorDetails
+
+from multicast_harness._internal.emit.model import Effect, Kind, Platform, Procedure, StateCheck
+from multicast_harness._internal.emit.substitution import GENERAL_FIELDS, template_fields
+from multicast_harness._internal.errors import Problem, ScenarioError
+from multicast_harness._internal.scenario.source import Node, closest, find, to_data
+from multicast_harness._internal.scenario.source.node import FilePosition, path_of
+
+_PLATFORMS = TypeAdapter(Platform)
+_TIME_FIELDS = {"seconds", "hundredths"}
+_EDIT_FIELDS = {"edit", "edit_undone"}
+_EXTRA_FIELDS = {
+    Kind.QUERIER_INTERVAL: _TIME_FIELDS,
+    Kind.QUERIER_MAX_RESPONSE: _TIME_FIELDS,
+    Kind.STATIC_GROUP: {"group", "mac"},
+    Kind.MTU: {"mtu"},
+    Kind.PORT_MTU: {"mtu"},
+    Kind.ACCESS_VLAN: {"vlan_before"},
+    Kind.NATIVE_VLAN: {"vlan_before"},
+    Kind.LAG_MODE: {"number", "mode", "mode_before"},
+    Kind.ACL_ENTRY: {"acl", "match"},
+    Kind.ACL_REMOVED: {"acl", "direction"},
+    Kind.FIREWALL: {"tool", "rule", "rule_undone"},
+    Kind.NFT_RULE: {"rule", "chain"},
+    Kind.MEMBERSHIPS: {"count", "count_before"},
+    Kind.UPDELAY: {"ms", "ms_before"},
+    Kind.NETMTU: {"mtu"},
+    Kind.TTL: {"ttl"},
+    Kind.TRANSPORT: {"transport"},
+    Kind.MULTICAST_ADDRESS: {"group"},
+    Kind.CLUSTER_TIMERS: _EDIT_FIELDS,
+    Kind.CLUSTER_LINKS: _EDIT_FIELDS,
+    Kind.LINK_MODE: _EDIT_FIELDS,
+    Kind.QUORUM_RULES: _EDIT_FIELDS,
+    Kind.QUORUM_DEVICE: _EDIT_FIELDS,
+    Kind.FENCE_DELAY: {"device", "seconds", "seconds_before"},
+}
+"""The additional command template fields that are available for each kind of change."""
+_SECTION_TYPES: dict[object, type] = {"changes": Procedure, "effects": Effect, "checks": StateCheck}
+_TEMPLATE_KEYS = ("lines", "clicks", "undo", "keep", "proof", "shows", "watch")
+
+
+def validate(name: str, tree: Node, *, is_host: bool) -> Platform:
+    """Return the platform that a file defines. Raises ScenarioError with the errors in the file."""
+    data = to_data(tree)
+    if not isinstance(data, dict):
+        message = "a platform file must be a mapping with keys such as title, sources and changes"
+        raise ScenarioError((tree.where.problem(message),))
+    try:
+        platform = _PLATFORMS.validate_python({"name": name, **data})
+    except ValidationError as error:
+        raise ScenarioError(tuple(_schema_problem(tree, details) for details in error.errors())) from error
+    if problems := tuple(_reference_problems(platform, tree, is_host=is_host)):
+        raise ScenarioError(problems)
+    return platform
+
+
+def _position(tree: Node, loc: Sequence[str | int], *, key: bool = False) -> FilePosition:
+    """Return the file position of a value in a platform file.
+
+    A platform file omits the enclosing list if a configuration change has only one procedure. In that case,
+    the list index in ``loc`` is skipped.
+    """
+    if len(loc) > 2 and isinstance(loc[2], int) and len(path_of(tree, loc[:3])) < 3:
+        loc = (*loc[:2], *loc[3:])
+    return find(tree, loc, key=key)
+
+
+def _schema_problem(tree: Node, details: ErrorDetails) -> Problem:
+    loc = details["loc"]
+    key = next((part for part in reversed(loc) if isinstance(part, str) and part != "[key]"), "")
+    match details["type"]:
+        case "missing":
+            return _position(tree, loc[:-1]).problem(f'the required key "{key}" is missing')
+        case "unexpected_keyword_argument":
+            known = (field.name for field in fields(_SECTION_TYPES.get(loc[0], Platform)))
+            return _position(tree, loc, key=True).problem(f'unknown key "{key}"{closest(key, known)}')
+        case "enum" if key != "interrupts":
+            hint = closest(key, map(str, Kind)) or f"; available changes: {', '.join(Kind)}"
+            return _position(tree, loc).problem(f'unknown change "{key}"{hint}')
+        case "dataclass_type" | "dict_type":
+            reason = "expected a mapping"
+        case "tuple_type":
+            reason = "expected a list"
+        case _:
+            reason = details["msg"][:1].lower() + details["msg"][1:]
+    return _position(tree, loc).problem(f'invalid value for "{key}": {reason}')
+
+
+def _reference_problems(platform: Platform, tree: Node, *, is_host: bool) -> Iterator[Problem]:
+    """Yield an error for each undefined source citation and each unavailable template field in a platform
+    file.
+    """
+    for key in ("typed", "kept_in"):
+        yield from _field_problems(tree, (key,), getattr(platform, key), GENERAL_FIELDS)
+    for kind, ways in platform.changes.items():
+        available = {*GENERAL_FIELDS, *_EXTRA_FIELDS.get(kind, ())}
+        if is_host and kind is Kind.MTU:
+            available.add("mtu_before")
+        for index, way in enumerate(ways):
+            loc = ("changes", kind.value, index)
+            yield from _source_problems(platform, _position(tree, (*loc, "source")), way.source)
+            for key in _TEMPLATE_KEYS:
+                yield from _field_problems(tree, (*loc, key), getattr(way, key), available)
+    for index, row in enumerate(platform.effects):
+        yield from _source_problems(platform, _position(tree, ("effects", index, "source")), row.source)
+    for name, check in platform.checks.items():
+        yield from _source_problems(platform, _position(tree, ("checks", name, "source")), check.source)
+
+
+def _source_problems(platform: Platform, position: FilePosition, source: str) -> Iterator[Problem]:
+    if source not in platform.sources:
+        hint = closest(source, platform.sources)
+        yield position.problem(f'source "{source}" is not defined under "sources"{hint}')
+
+
+def _field_problems(
+    tree: Node, loc: Sequence[str | int], text: str, available: Set[str]
+) -> Iterator[Problem]:
+    for name in template_fields(text) - available:
+        hint = closest(name, available) or f"; available fields: {', '.join(sorted(available))}"
+        yield _position(tree, loc).problem(f'unknown template field "{{{name}}}"{hint}')

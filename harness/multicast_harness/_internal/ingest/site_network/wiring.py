@@ -1,0 +1,475 @@
+"""Determine the switch port of each network card, and the links between the switches.
+
+A card whose port is unknown gets a *matching port*, which accepts the card's tags, bond and MTU. That port is
+in the VLAN of the other hosts in the card's subnet, or else on a stand-in switch.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from ipaddress import IPv4Interface, IPv4Network, IPv6Interface, IPv6Network
+from typing import NamedTuple
+
+from multicast_harness._internal.ingest.draft.cables import SwitchCables, mlag_peers
+from multicast_harness._internal.ingest.draft.cluster_networks import parse_ipv4
+from multicast_harness._internal.ingest.draft.hosts.uplinks import ipv4_addresses
+from multicast_harness._internal.ingest.draft.vlan import choose_vlan, vlan_by_address
+from multicast_harness._internal.ingest.site_network.hosts import Bundling, Host, Uplink
+from multicast_harness._internal.ingest.site_network.switches import Switch
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.site.cabling import Cabling, Candidate
+from multicast_harness._internal.site.descriptions import Certainty
+from multicast_harness._internal.site.devices import Port
+from multicast_harness._internal.site.names import match_device_name
+from multicast_harness._internal.site.neighbours import Neighbour, discover_links
+from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
+from multicast_harness._internal.site.port_selection import (
+    PortRequest,
+    Selection,
+    physical_links,
+    select_ports,
+)
+from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
+
+STAND_IN = "stand-in"
+"""The name of the switch that connects the cards of a subnet in which no port is known."""
+Subnet = IPv4Network | IPv6Network
+HOST_LACP = {Bundling.LACP: "active", Bundling.STATIC: "off", Bundling.NONE: ""}
+"""The LACP mode of a host's uplink. A Linux bond in 802.3ad mode is active by default."""
+_Interface = IPv4Interface | IPv6Interface
+_TaggedAddress = tuple[int, _Interface]
+
+
+class Card(NamedTuple):
+    """A network card of a host."""
+
+    host: str
+    name: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Cable:
+    """The far end of a card's cable.
+
+    Without ``port``, it is a matching port whose native VLAN is ``vlan``. With ``follows_host``, that
+    port is reconfigured to tag this VLAN whenever the host does.
+    """
+
+    switch: str
+    port: str = ""
+    vlan: int = DEFAULT_VLAN
+    is_guess: bool = False
+    follows_host: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class SwitchLink:
+    """A cable between two switches. The port of an end is empty if it is unknown."""
+
+    ends: tuple[tuple[str, str], ...]
+    is_guess: bool = False
+
+    @property
+    def switches(self) -> frozenset[str]:
+        """The switches at the two ends."""
+        return frozenset(switch for switch, _ in self.ends)
+
+
+def lag_bundling(port: Port) -> Bundling:
+    """Return the link aggregation that a switch port or LAG requires."""
+    if not port.members:
+        return Bundling.NONE
+    return Bundling.STATIC if port.lacp == "off" else Bundling.LACP
+
+
+class Wiring:
+    """The cables of one version of a site. The cables of ``earlier`` stay unless this version moves them.
+
+    ``assumed`` replaces the guesses for some cards. None stands for a matching port, and a cable to the
+    stand-in switch for a port on a switch that is not in the input.
+    """
+
+    def __init__(
+        self,
+        switches: Mapping[str, Switch],
+        neighbours: Sequence[Neighbour],
+        nodes: Mapping[str, str],
+        earlier: Wiring | None,
+        assumed: Mapping[Card, Cable | None] | None = None,
+    ) -> None:
+        devices = {name: switch.device for name, switch in switches.items()}
+        self._switches, self._nodes = switches, nodes
+        self.cabling = Cabling(devices, discover_links(devices, neighbours, nodes))
+        self._earlier = earlier
+        self._sightings = {(seen.name, seen.port) for seen in neighbours}
+        self.cables: dict[Card, Cable] = dict(earlier.cables) if earlier else {}
+        self._assumed = assumed or {}
+        for card, cable in self._assumed.items():
+            if cable is not None and cable.port:
+                self.cables.setdefault(card, cable)
+        self._feeders: set[str] = set(earlier._feeders) if earlier else set()
+        """The switches that have a subnet in common with the stand-in switch, and so a link to it."""
+        self.mlag_peers: dict[str, str] = (earlier.mlag_peers if earlier else {}) | mlag_peers(self.cabling)
+        self._places: dict[Subnet, tuple[str, int]] = dict(earlier._places) if earlier else {}
+        """The switch and the VLAN of each subnet."""
+        self._tentative: set[Subnet] = set()
+        """The subnets whose place changes if most of their ports turn out to be in another VLAN."""
+        self._stand_ins: dict[Card, tuple[Uplink, int]] = dict(earlier._stand_ins) if earlier else {}
+        for name, device in devices.items():
+            for interface, address in ipv4_addresses(device):
+                routed = device.routed.get(interface) or device.management.get(interface)
+                if routed is not None and routed.vlan and not routed.parent:
+                    self._places.setdefault(address.network, (name, routed.vlan))
+
+    def connect(
+        self, hosts: Sequence[Host], labels: Mapping[Address, Sequence[str]], links: Sequence[_TaggedAddress]
+    ) -> None:
+        """Find the ports of the cards that the input describes.
+
+        ``labels`` holds the words, such as "ring1", by which a description may refer to an address. ``links``
+        holds one node's VLAN tag and address on each link of the cluster, and is empty for a mesh.
+        """
+        candidates = {}
+        for host in hosts:
+            candidates[host.name] = self._candidates([host.name, *(str(a.value.ip) for a in host.addresses)])
+            self._connect_named_cards(host, candidates[host.name])
+        if links:
+            self._guess_cluster_vlan(hosts, *links[0], is_only_link=len(links) == 1)
+        self._learn_places(hosts)
+        for needs_name in (True, False):
+            for host in hosts:
+                # An uplink whose VLAN is known selects its ports first.
+                placed = [uplink for uplink in host.uplinks.values() if self._has_place(host, uplink)]
+                for uplink in dict.fromkeys((*placed, *host.uplinks.values())):
+                    self._connect_uplink(host, uplink, candidates[host.name], labels, needs_name=needs_name)
+                self._learn_places(hosts)
+
+    def connect_remaining(self, hosts: Sequence[Host]) -> None:
+        """Give a matching port to each card that has no cable."""
+        for host in sorted(hosts, key=self._lacks_ring_address):
+            for uplink in host.uplinks.values():
+                addresses = list(tagged_addresses(host, uplink))
+                if self._lacks_ring_address(host) and len(host.addresses) == 1:
+                    # The node's only address is mistyped, but its cable leads to the other nodes.
+                    addresses = [(tag, IPv4Interface(self._nodes[host.name])) for tag, _ in addresses]
+                for card in self._loose_cards(host, uplink):
+                    self._connect_unknown(card, addresses)
+
+    def _connect_unknown(self, card: Card, addresses: Sequence[_TaggedAddress]) -> None:
+        """Give a card a matching port, which is on the stand-in switch if the card's switch is missing."""
+        cable, assumed = self._matching_port(addresses), self._assumed.get(card)
+        if assumed is not None:
+            if cable.switch != STAND_IN:
+                self._feeders.add(cable.switch)
+            cable = replace(assumed, vlan=cable.vlan)
+        self.cables[card] = cable
+
+    def _lacks_ring_address(self, host: Host) -> bool:
+        address = parse_ipv4(self._nodes.get(host.name, ""))
+        return address is not None and host.find(address) is None
+
+    def connect_stand_in(
+        self,
+        names: Sequence[str],
+        addresses: Mapping[str, _Interface],
+        labels: Mapping[Address, Sequence[str]],
+    ) -> dict[Uplink, list[_TaggedAddress]]:
+        """Connect a host without files, and return its uplinks with their VLAN tags and addresses.
+
+        ``names`` holds the host's name and its aliases. ``addresses`` is keyed by the name of a card, which
+        keeps its port and its tag in later versions.
+        """
+        candidates = self._candidates([*names, *(str(address.ip) for address in addresses.values())])
+        uplinks: dict[Uplink, list[_TaggedAddress]] = {}
+        if self._has_moved(names[0]):
+            self.cables = {card: cable for card, cable in self.cables.items() if card.host != names[0]}
+            self._stand_ins = {
+                card: found for card, found in self._stand_ins.items() if card.host != names[0]
+            }
+        words = {name: frozenset([str(own.ip), *labels.get(own.ip, ())]) for name, own in addresses.items()}
+        vlans = {self._vlan_of(0, address) for address in addresses.values()}
+        for name, address in addresses.items():
+            card = Card(names[0], name)
+            if card not in self._stand_ins and card in self._assumed:
+                self._connect_assumed_stand_in(card, address)
+            elif card not in self._stand_ins:
+                request = PortRequest(names=words[name], other_names=frozenset().union(*words.values()))
+                selection = self._select_for_stand_in(request, candidates, self._vlan_of(0, address), vlans)
+                self._stand_ins[card] = self._stand_in_uplink(card, address, selection, uplinks)
+            uplink, tag = self._stand_ins[card]
+            uplinks.setdefault(uplink, []).append((tag, address))
+        return uplinks
+
+    def switch_links(self) -> tuple[SwitchLink, ...]:
+        """Return the cables between the switches. Call this after all hosts have been connected."""
+        paired = SwitchCables(self.cabling, None, (), self._taken)
+        links = [SwitchLink(cable.ends) for cable in paired.cables]
+        links += (SwitchLink(link.ends, is_guess=True) for link in paired.links() if not link.why)
+        for switch in sorted(self._feeders):
+            links.append(SwitchLink(((switch, ""), (STAND_IN, "")), is_guess=True))
+        if self._earlier is None:
+            return tuple(links)
+        # A cable stays in place when its description is removed.
+        kept = self._earlier.switch_links()
+        used = {end for link in kept for end in link.ends if end[1]}
+        pairs = {link.switches for link in kept}
+        for link in links:
+            has_ports = all(port for _, port in link.ends)
+            if used.isdisjoint(link.ends) and (has_ports or link.switches not in pairs):
+                kept += (link,)
+        return kept
+
+    def has_ports(self, host: str) -> bool:
+        """Return whether any switch port is known to lead to a host."""
+        return bool(self.cabling.candidates([host]))
+
+    def place_of(self, subnet: Subnet) -> tuple[str, int] | None:
+        """Return the switch and the VLAN of a subnet, or None if they are unknown."""
+        return self._places.get(subnet)
+
+    def subnet_of(self, address: Address) -> Subnet | None:
+        """Return the known subnet that contains an address, or None."""
+        return next((subnet for subnet in self._places if address in subnet), None)
+
+    # --- hosts with files -----------------------------------------------------------------------------------
+
+    def _candidates(self, names: Sequence[str]) -> list[Candidate]:
+        """Return the ports and LAGs that may lead to a host, if the configurations define their links."""
+        found = self.cabling.candidates(names)
+        return [each for each in found if each.port is not None or (each.lag and each.lag.members)]
+
+    def _connect_named_cards(self, host: Host, candidates: Sequence[Candidate]) -> None:
+        """Connect each card that the evidence for exactly one port names."""
+        cards = [name for name, found in host.tracer.interfaces.items() if not found.kind]
+        reliable = [found for found in candidates if found.certainty > Certainty.DOUBTFUL]
+        links = physical_links(reliable or candidates)
+        for name in cards:
+            named = [link for link in links if link.names(name)]
+            if len(named) == 1 and sum(map(named[0].names, cards)) == 1:
+                cable = Cable(switch=named[0].candidate.switch, port=named[0].port)
+                self.cables[Card(host.name, name)] = cable
+
+    def _guess_cluster_vlan(
+        self, hosts: Sequence[Host], tag: int, address: _Interface, *, is_only_link: bool
+    ) -> None:
+        """Place the subnet of the first link by the rules with which the importer selects the VLAN.
+
+        The evidence is a switch address or the node's ``tag``. The nodes' ports and the names of the VLANs
+        count only if they cannot refer to another link.
+        """
+        subnet = address.network
+        if subnet in self._places:
+            return
+        choice = vlan_by_address(self.cabling.devices, (), {"": str(address.ip)})
+        if choice is None and not tag and is_only_link:
+            taken = {vlan for _, vlan in self._places.values()}
+            for host in hosts:
+                taken.update(vlan for other, (_, vlan) in self._places_of_ports(host) if other != subnet)
+            choice = choose_vlan(self.cabling, (), self._nodes, taken)
+            if choice.is_guess or choice.vlan in taken:
+                return
+        vlan = tag if choice is None else choice.vlan or DEFAULT_VLAN
+
+        def unlikeliness(switch: Switch) -> tuple[int, bool]:
+            # Among equals, a switch that declares the VLAN is preferred to one that may have learned it.
+            access_ports = sum(port.mode == "access" and port.vlan == vlan for port in switch.ports.values())
+            return -access_ports, vlan not in switch.device.vlans
+
+        for switch in sorted(self._switches.values(), key=unlikeliness):
+            if vlan and switch.has_vlan(vlan):
+                self._places[subnet] = switch.name, vlan
+                self._tentative.add(subnet)
+                return
+
+    def _connect_uplink(
+        self,
+        host: Host,
+        uplink: Uplink,
+        candidates: Sequence[Candidate],
+        labels: Mapping[Address, Sequence[str]],
+        *,
+        needs_name: bool,
+    ) -> None:
+        """Connect the remaining cards of an uplink to the ports that fit best."""
+        loose = [card for card in self._loose_cards(host, uplink) if card not in self._assumed]
+        if not loose:
+            return
+        others = set(host.tracer.interfaces)
+        for other in host.uplinks.values():
+            others |= _names_of(host, other, labels)
+        request = PortRequest(
+            cards=tuple(card.name for card in loose),
+            lacp=HOST_LACP[uplink.bundling],
+            names=_names_of(host, uplink, labels),
+            other_names=frozenset(others),
+        )
+        free = self._free(candidates)
+        free = request.named_ports(free) if needs_name else request.plausible_ports(free)
+        vlans = {self._vlan_of(*entry) for entry in tagged_addresses(host, uplink)} - {None}
+        selection = select_ports(
+            request,
+            free,
+            lambda found: len(vlans - member_vlans(self._group(found))),
+            taken=self._taken,
+            has_rival=any(self._loose_cards(host, each) for each in host.uplinks.values() if each != uplink),
+        )
+        for card, link in zip(loose, selection.links, strict=True):
+            if link is not None:
+                is_guess = selection.is_guess
+                self.cables[card] = Cable(switch=link.candidate.switch, port=link.port, is_guess=is_guess)
+
+    def _learn_places(self, hosts: Sequence[Host]) -> None:
+        """Place each subnet in the VLAN that most of its ports have, because a single port can be wrong."""
+        seen: dict[Subnet, list[tuple[str, int]]] = {}
+        for host in hosts:
+            for subnet, place in self._places_of_ports(host):
+                seen.setdefault(subnet, []).append(place)
+        for subnet, places in seen.items():
+            if subnet in self._tentative or subnet not in self._places:
+                votes = Counter(vlan for _, vlan in places)
+                # The present VLAN wins a tie.
+                _, present = self._places.get(subnet, places[0])
+                self._places[subnet] = max(places, key=lambda place: (votes[place[1]], place[1] == present))
+                self._tentative.add(subnet)
+
+    def _places_of_ports(self, host: Host) -> Iterator[tuple[Subnet, tuple[str, int]]]:
+        """Yield each subnet of a host with the switch and the VLAN to which a known port connects it."""
+        for uplink in host.uplinks.values():
+            cable = self.cables.get(Card(host.name, uplink.cards[0]))
+            if cable is not None and cable.port and cable.switch in self._switches:
+                untagged = untagged_vlan(self._switches[cable.switch].group(cable.port))
+                for tag, address in tagged_addresses(host, uplink):
+                    if vlan := tag or untagged:
+                        yield address.network, (cable.switch, vlan)
+
+    def _has_place(self, host: Host, uplink: Uplink) -> bool:
+        """Return whether the VLAN of any address above an uplink is known."""
+        return any(self._vlan_of(*entry) for entry in tagged_addresses(host, uplink))
+
+    def _vlan_of(self, tag: int, address: _Interface) -> int | None:
+        return tag or self._places.get(address.network, ("", None))[1]
+
+    def _loose_cards(self, host: Host, uplink: Uplink) -> list[Card]:
+        return [card for name in uplink.cards if (card := Card(host.name, name)) not in self.cables]
+
+    @property
+    def _taken(self) -> set[tuple[str, str]]:
+        return {(cable.switch, cable.port) for cable in self.cables.values()}
+
+    def _free(self, candidates: Sequence[Candidate]) -> list[Candidate]:
+        """Return the candidates that have an unused link."""
+        taken = self._taken
+        unused = [
+            link for link in physical_links(candidates) if (link.candidate.switch, link.port) not in taken
+        ]
+        return [found for found in candidates if any(link.candidate is found for link in unused)]
+
+    def _group(self, candidate: Candidate) -> Port:
+        return self._switches[candidate.switch].group(candidate.name)
+
+    def _matching_port(self, addresses: Sequence[_TaggedAddress]) -> Cable:
+        """Return a port that puts some tagged or untagged addresses next to the others in their subnets."""
+        if not addresses:  # The card only carries the queries of a bridge.
+            return Cable(switch=STAND_IN, is_guess=True)
+        for tag, address in addresses:
+            # An address with a wrong prefix length is still in the VLAN of its neighbours.
+            for subnet, place in list(self._places.items()):
+                if not tag and subnet.version == address.version and subnet.overlaps(address.network):
+                    self._places.setdefault(address.network, place)
+        ranked = sorted(addresses, key=lambda entry: (entry[1].network not in self._places, entry[0]))
+        switch = self._places.get(ranked[0][1].network, (STAND_IN, 0))[0]
+        native = DEFAULT_VLAN
+        for tag, address in ranked:
+            used = {vlan for _, vlan in self._places.values()} | {tag for tag, _ in addresses}
+            spare = next(vlan for vlan in range(MAX_VLAN_ID, 0, -1) if vlan not in used)
+            is_alias = not tag and native != DEFAULT_VLAN
+            _, vlan = self._places.setdefault(
+                address.network, (switch, tag or (native if is_alias else spare))
+            )
+            if not tag and not is_alias:
+                native = vlan
+        return Cable(switch=switch, vlan=native, is_guess=True)
+
+    # --- stand-ins ------------------------------------------------------------------------------------------
+
+    def _has_moved(self, host: str) -> bool:
+        """Return whether a neighbour table of this version no longer shows a host on its earlier port."""
+        lost = self._earlier._sightings - self._sightings if self._earlier else set()
+        return any(match_device_name(name, [host]) for name, _ in lost)
+
+    def _connect_assumed_stand_in(self, card: Card, address: _Interface) -> None:
+        """Connect a single card without a tag to the port that is assumed for it."""
+        cable = self.cables.get(card)
+        if cable is None:
+            self._connect_unknown(card, [(0, address)])
+        else:
+            vlan = untagged_vlan(self._switches[cable.switch].group(cable.port))
+            self._places.setdefault(address.network, (cable.switch, vlan or DEFAULT_VLAN))
+        self._stand_ins[card] = Uplink(name=card.name, cards=(card.name,)), 0
+
+    def _select_for_stand_in(
+        self,
+        request: PortRequest,
+        candidates: Sequence[Candidate],
+        vlan: int | None,
+        vlans: Collection[object],
+    ) -> Selection[Candidate]:
+        """Select a port in ``vlan``. If that is unknown, avoid the ``vlans`` of the host's other links."""
+
+        def is_misfit(found: Candidate) -> bool:
+            port = self._group(found)
+            return vlan not in member_vlans(port) if vlan else port.mode == "access" and port.vlan in vlans
+
+        free = request.plausible_ports(self._free(candidates))
+        return select_ports(request, free, is_misfit, taken=self._taken)
+
+    def _stand_in_uplink(
+        self, card: Card, address: _Interface, selection: Selection[Candidate], existing: Iterable[Uplink]
+    ) -> tuple[Uplink, int]:
+        """Return the uplink and the tag that suit the selected ports, or a trunk that the host has."""
+        vlan, members = self._vlan_of(0, address), list(filter(None, selection.links))
+        is_fitting = any(vlan in member_vlans(self._group(link.candidate)) for link in members)
+        for uplink in existing:
+            cable = self.cables[Card(card.host, uplink.cards[0])]
+            port = self._switches[cable.switch].group(cable.port) if cable.port else Port(name="")
+            if vlan and not is_fitting and port.mode == "trunk" and vlan in member_vlans(port):
+                return uplink, 0 if vlan == untagged_vlan(port) else vlan
+        if not members:
+            self.cables[card] = self._matching_port([(0, address)])
+            return Uplink(name=card.name, cards=(card.name,)), 0
+        switch, port = self._switches[members[0].candidate.switch], self._group(members[0].candidate)
+        is_guess = selection.is_guess
+        if vlan is None and port.mode == "trunk":
+            carried = member_vlans(port) & switch.device.vlans.keys()
+            vlan, is_guess = min(carried - {DEFAULT_VLAN}, default=untagged_vlan(port)), True
+        names = [card.name]
+        if members[0].candidate.lag is not None:
+            names = [f"{card.name}m{number}" for number in range(len(members))]
+        for name, link in zip(names, members, strict=True):
+            self.cables[Card(card.host, name)] = Cable(
+                switch=link.candidate.switch, port=link.port, is_guess=is_guess
+            )
+        tag = vlan if vlan and port.mode == "trunk" and vlan != untagged_vlan(port) else 0
+        self._places.setdefault(address.network, (switch.name, tag or untagged_vlan(port) or DEFAULT_VLAN))
+        return Uplink(name=card.name, cards=tuple(names), bundling=lag_bundling(port)), tag
+
+
+def _names_of(host: Host, uplink: Uplink, labels: Mapping[Address, Sequence[str]]) -> frozenset[str]:
+    """Return the words by which a description may refer to an uplink."""
+    names = set(uplink.cards)
+    for _, address in tagged_addresses(host, uplink):
+        names.update([str(address.ip)], labels.get(address.ip, ()))
+    for ways in host.exits.values():
+        names.update(name for way in ways if way.uplink == uplink for name in way.layers)
+    return frozenset(names)
+
+
+def tagged_addresses(host: Host, uplink: Uplink) -> Iterator[_TaggedAddress]:
+    """Yield the addresses above an uplink, each with its outer VLAN tag or 0."""
+    for own in host.addresses:
+        for way in host.exits[own.interface]:
+            if way.uplink.name == uplink.name:
+                yield (way.tags[0] if way.tags else 0), own.value

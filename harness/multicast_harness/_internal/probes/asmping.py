@@ -1,0 +1,7 @@
+"""``asmping``: the equivalent of ``ssmping`` for any-source multicast."""
+
+from __future__ import annotations
+
+from multicast_harness._internal.probes.ssmping import main_asmping as main
+
+__all__ = ["main"]

@@ -1,0 +1,56 @@
+"""``ssmpingd``: answers ssmping and asmping, on IPv4 and IPv6, until it is interrupted."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from multicast_harness._internal.net.protocols.probes.ssmping import SsmpingServer, SsmpingServerConfig
+from multicast_harness._internal.net.sockets.driver import Driver
+from multicast_harness._internal.net.sockets.groups import InterfaceSelector
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.probes.runner import run_until_finished
+from multicast_harness._internal.probes.ssmping_arguments import SSMPINGD, Arguments
+from multicast_harness._internal.probes.ssmping_output import ToolOutput, report_os_error, run_tool
+
+_VERSIONS = (4, 6)
+
+
+def main(words: Sequence[str] | None = None) -> int:
+    """Run ssmpingd and return its exit status. ``words`` defaults to the process's arguments."""
+    return run_tool(SSMPINGD, words, _serve)
+
+
+def _serve(args: Arguments) -> int:
+    output, loop = ToolOutput(args.json), Loop()
+    servers = {version: SsmpingServer(SsmpingServerConfig(version=version)) for version in _VERSIONS}
+    drivers = list[Driver]()
+    refused: OSError | None = None
+    try:
+        for server in servers.values():
+            try:
+                drivers.append(Driver(server, loop, output, via=InterfaceSelector()))
+            except OSError as error:
+                refused = error
+                report_os_error("bind", error)
+        if not drivers:
+            assert refused is not None, "an error is recorded for every socket that could not be opened"
+            return report_os_error("both v4 and v6 binds failed", refused)
+        run_until_finished(drivers, loop)
+    finally:
+        for driver in drivers:
+            driver.close()
+        loop.close()
+    output.print_json(
+        {"tool": "ssmpingd", "status": 0}
+        | {
+            f"ipv{version}": {
+                "requests": server.served.requests,
+                "received_bytes": server.served.received_bytes,
+                "sent_bytes": server.served.sent_bytes,
+                "longer_answers": server.served.longer,
+                "longer_answers_withheld": server.served.withheld,
+            }
+            for version, server in servers.items()
+        }
+    )
+    return 0

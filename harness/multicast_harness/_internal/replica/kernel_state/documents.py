@@ -1,0 +1,35 @@
+"""The rule sets and daemon files of a host, and the suspects in them."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.replica.kernel_state.daemon_files import (
+    read_daemon_files,
+    share_unknown_keys,
+)
+from multicast_harness._internal.replica.kernel_state.file_suspects import file_suspects
+from multicast_harness._internal.replica.kernel_state.model import HostState, Suspect
+from multicast_harness._internal.replica.kernel_state.rule_sets import drop_rejected, read_rule_sets
+from multicast_harness._internal.replica.kernel_state.rule_suspects import rule_suspects
+
+__all__ = ["document_suspects", "drop_rejected", "read_documents", "share_unknown_keys"]
+
+
+def read_documents(host: str, members: Sequence[Member]) -> HostState:
+    """Return the steps, documents and assumptions for the rule sets and daemon files in a host's members."""
+    rules, files = read_rule_sets(host, members), read_daemon_files(host, members)
+    return replace(
+        rules,
+        documents={**rules.documents, **files.documents},
+        assumptions=(*rules.assumptions, *files.assumptions),
+    )
+
+
+def document_suspects(
+    host: HostState, peers: Sequence[HostState], members: Sequence[Member]
+) -> list[Suspect]:
+    """Return the suspect firewall rules of a host, followed by the differences in its files."""
+    return [*rule_suspects(host, peers, members), *file_suspects(host, peers, members)]

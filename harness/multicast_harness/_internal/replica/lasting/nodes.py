@@ -1,0 +1,96 @@
+"""The recorded state and the files of a host, from which its lasting changes are derived."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from dataclasses import dataclass
+from functools import cached_property
+from typing import NamedTuple
+
+from multicast_harness._internal.engine.netns.workloads.paths import Path
+from multicast_harness._internal.facts.firewall import FirewallRules, FirewallZone
+from multicast_harness._internal.ingest.bundles import InputFileError, Member
+from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles, join_network_files
+from multicast_harness._internal.ingest.configs.read import Configuration, read
+from multicast_harness._internal.ingest.host_inputs import network_files
+from multicast_harness._internal.ingest.outputs.read import read as read_output
+from multicast_harness._internal.ingest.site_network.hosts import Host
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.replica.kernel_state.comparison import HostNetworkState
+from multicast_harness._internal.replica.kernel_state.model import HostState
+
+
+class BootNetwork(NamedTuple):
+    """The files that configure the interfaces of a host at boot, and their parsed form."""
+
+    files: NetworkFiles
+    configuration: Configuration
+
+
+@dataclass(frozen=True)
+class RecordedNode:
+    """A host's network state, its documents, and the members of its snapshot."""
+
+    host: HostNetworkState
+    state: HostState
+    members: Sequence[Member]
+
+    def files(self, pattern: str) -> dict[str, list[str]]:
+        """Return the lines of the readable files whose paths match a regular expression, by path."""
+        files = {}
+        for member in self.members:
+            if re.fullmatch(pattern, member.path):
+                try:
+                    files[member.path] = member.text().split("\n")
+                except InputFileError:
+                    continue
+        return files
+
+    def interfaces(self, paths: Sequence[Path]) -> list[str]:
+        """Return the names of the interfaces that have this host's addresses in some paths."""
+        local_ips = set()
+        for path in paths:
+            if path.sender == self.host.name:
+                local_ips.add(path.source)
+            else:
+                local_ips.add(path.receiver_address)
+        names = {link.name for link, address in self.host.addresses if address.value.ip in local_ips}
+        return sorted(names)
+
+    @cached_property
+    def zones(self) -> tuple[FirewallZone, ...]:
+        """The zones that firewalld defines, including those that are not in use."""
+        for member in self.members:
+            if member.command == "firewall-cmd --list-all-zones":
+                output = read_output(member.text(), member.name, command=member.command)
+                firewalls = [fact for fact in output.facts if isinstance(fact, FirewallRules)]
+                return firewalls[0].zones if firewalls else ()
+        return ()
+
+    @cached_property
+    def network(self) -> BootNetwork | None:
+        """The configuration of the interfaces, or None if the input has no usable network files."""
+        members = network_files(self.members)
+        if not members:
+            return None
+        files = join_network_files("", members)
+        if not files:
+            return None
+        configuration = read(files.text(), files.name)
+        if not configuration or not configuration.device.network:
+            return None
+        return BootNetwork(files, configuration)
+
+    @property
+    def configured_adapters(self) -> dict[Address, list[str]]:
+        """The existing adapters that the network files put below each address."""
+        if self.network is None:
+            return {}
+        host = Host(name=self.host.name, device=self.network.configuration.device)
+        adapters = {}
+        for address in host.addresses:
+            layers = host.device.network.stack(host.device.network.interfaces[address.interface])
+            names = [layer.name for layer in layers if layer.name in self.host.links]
+            adapters[address.value.ip] = [name for name in names if not self.host.links[name].kind]
+        return adapters

@@ -1,0 +1,240 @@
+"""Combine the instructions for the operations of a step."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
+from itertools import groupby
+
+from multicast_harness._internal.changes.needs.state import SiteState
+from multicast_harness._internal.rollouts.procedures.instructions.cluster import (
+    cluster_instructions,
+    health_blocks,
+    health_checks,
+    with_firewall_stopped,
+    with_write_waits,
+)
+from multicast_harness._internal.rollouts.procedures.instructions.cluster.guests import uplink_notes
+from multicast_harness._internal.rollouts.procedures.instructions.console import with_console_notes
+from multicast_harness._internal.rollouts.procedures.instructions.firewalls import firewall_instructions
+from multicast_harness._internal.rollouts.procedures.instructions.model import (
+    CommandBlock,
+    CommandKind,
+    Instructions,
+    Outline,
+)
+from multicast_harness._internal.rollouts.procedures.instructions.multicast_checks import multicast_checks
+from multicast_harness._internal.rollouts.procedures.instructions.networks import network_instructions
+from multicast_harness._internal.rollouts.procedures.instructions.path_checks import (
+    interrupted_cards,
+    member_checks,
+    member_guards,
+    path_checks,
+)
+from multicast_harness._internal.rollouts.procedures.instructions.preparation import with_prepared_files
+from multicast_harness._internal.rollouts.procedures.instructions.shell import in_subshell
+from multicast_harness._internal.rollouts.procedures.instructions.switches import (
+    confirmations,
+    switch_instructions,
+)
+from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
+from multicast_harness._internal.rollouts.procedures.ordering.steps import (
+    Operation,
+    StepAction,
+    StepTransition,
+    perform,
+)
+
+_Writer = Callable[[StepTransition], Instructions]
+_CONNECTIVITY_ACTIONS = (StepAction.SWITCH, StepAction.NETWORK, StepAction.CABLES, StepAction.FIREWALL)
+_GUARD_NOTE = "The step interrupts a link, so continue only if these tests of the other links succeed."
+_UNTESTED = re.compile(
+    r"\b(?:pcs cluster node clear|crm_node|corosync-qdevice-net-certutil"
+    r"|cman_tool|fence_tool|service (?:cman|rgmanager)|ceph --connect-timeout|ovs-(?:vsctl|appctl)"
+    r"|systemctl [\w -]+ (?:keepalived|proxmox-firewall)|pvecm help|scp -rp)\b"
+)
+"""Matches the generated commands that the runbook benchmark has never run with the real program."""
+
+
+def step_instructions(
+    transition: StepTransition,
+    working: frozenset[str] = frozenset(),
+    procedure: Sequence[StepTransition] = (),
+) -> Instructions:
+    """Return the commands that perform, check and undo a step.
+
+    ``working`` names the nodes that a lab has shown to form one membership with quorum after the step.
+    ``procedure`` contains all steps of the runbook, so that one step can prepare the files of a later step.
+    """
+    instructions = Instructions()
+    for write, part in _split_by_writer(transition):
+        numbered_part = replace(part, undo_version=transition.undo_version)
+        instructions = instructions.then(write(numbered_part))
+    instructions = with_firewall_stopped(transition, with_write_waits(instructions))
+    instructions = _with_path_tests(transition, instructions)
+
+    commands = _merged(with_prepared_files(instructions.commands, transition, procedure or [transition]))
+    undo = _merged([*instructions.undo, *_recovery_wait(transition)])
+    checks = _merged(
+        [*instructions.checks, *_cluster_checks(transition, working), *confirmations(transition)]
+    )
+
+    before, after = transition.before, transition.after
+    partial_states = list(_partial_states(transition))
+    if commands:
+        notes = (*uplink_notes(transition, partial_states), *commands[0].notes)
+        commands[0] = replace(commands[0], notes=notes)
+    commands_with_notes = with_console_notes(commands, before, later=[*partial_states, after])
+    undo_with_notes = with_console_notes(undo, after, later=[*partial_states, before])
+    return replace(
+        instructions,
+        commands=_as_pasted(commands_with_notes),
+        checks=_as_pasted(_joined_checks(checks)),
+        undo=_as_pasted(undo_with_notes),
+    )
+
+
+def _with_path_tests(transition: StepTransition, instructions: Instructions) -> Instructions:
+    """Add the guards for the redundancy on which a step depends, and the checks of the paths it creates."""
+    if transition.is_impossible:
+        return instructions
+    return replace(
+        instructions,
+        commands=(*_redundancy_guards(transition), *instructions.commands),
+        checks=(*instructions.checks, *member_checks(transition), *path_checks(transition)),
+    )
+
+
+def _redundancy_guards(transition: StepTransition) -> list[CommandBlock]:
+    """Return the blocks that test the other links before a step interrupts a link of a working cluster."""
+    before = transition.before
+    if not transition.after.running or not interrupted_cards(transition):
+        return []
+    if not assessment_of(before).membership.is_whole:
+        return []
+    guards = member_guards(transition)
+    has_several_links = any(len(config.knet.links) > 1 for config in before.running.values())
+    # After the first step, the checks of the previous step have tested corosync's links.
+    if before.previous is None and has_several_links:
+        guards += health_blocks(before)
+    return [replace(block, notes=(_GUARD_NOTE,)) for block in _joined_checks(_merged(guards))]
+
+
+def _cluster_checks(transition: StepTransition, working: frozenset[str]) -> list[CommandBlock]:
+    return [*health_checks(transition, working), *multicast_checks(transition, working)]
+
+
+def _recovery_wait(transition: StepTransition) -> list[CommandBlock]:
+    """Return the blocks that end an undo, so that the next undo does not remove a path too early."""
+    # The undo of a cluster step has its own wait. The undo of a repair has no recovery to wait for.
+    operations = transition.step.operations
+    if not operations or _writer(operations[0]) is cluster_instructions:
+        return []
+    if not assessment_of(transition.before).membership.is_whole:
+        return []
+    return health_blocks(transition.before)
+
+
+def _split_by_writer(transition: StepTransition) -> Iterator[tuple[_Writer, StepTransition]]:
+    """Yield each run of operations that has the same writer, as a step of its own."""
+    runs = []
+    for write, run in groupby(transition.step.operations, _writer):
+        runs.append((write, tuple(run)))
+    if len(runs) == 1:
+        write, _ = runs[0]
+        yield write, transition
+        return
+    state = transition.before
+    for write, operations in runs:
+        part = perform(state, replace(transition.step, operations=operations))
+        yield write, part
+        state = part.after
+
+
+def _writer(operation: Operation) -> _Writer:
+    match operation.action:
+        case StepAction.SWITCH:
+            return switch_instructions
+        case StepAction.NETWORK:
+            return network_instructions
+        case StepAction.CABLES:
+            return _cable_instructions
+        case StepAction.FIREWALL | StepAction.SHARED_FIREWALL:
+            return firewall_instructions
+        case _:
+            return cluster_instructions
+
+
+def _cable_instructions(transition: StepTransition) -> Instructions:
+    before, after = transition.before, transition.after
+    return Instructions(commands=_cable_moves(before, after), undo=_cable_moves(after, before))
+
+
+def _cable_moves(before: SiteState, after: SiteState) -> tuple[CommandBlock, ...]:
+    moves = []
+    for card, cable in after.cables.items():
+        if cable != before.cables[card]:
+            line = f"Connect {card.name} to {cable.port} on {cable.switch}."
+            moves.append(CommandBlock(devices=(card.host,), lines=(line,), kind=CommandKind.MANUAL))
+    return tuple(moves)
+
+
+def _partial_states(transition: StepTransition) -> Iterator[SiteState]:
+    """Yield the states within a step, because an operator enters its commands on one device at a time."""
+    operations = transition.step.operations
+    for count, operation in enumerate(operations[:-1], 1):
+        if operation.action in _CONNECTIVITY_ACTIONS:
+            step_so_far = replace(transition.step, operations=operations[:count])
+            yield perform(transition.before, step_so_far).after
+
+
+def _merged(blocks: Sequence[CommandBlock]) -> list[CommandBlock]:
+    """Join consecutive blocks that differ only in their devices, and drop the empty blocks."""
+    merged: list[CommandBlock] = []
+    for block in blocks:
+        if not block.lines:
+            continue
+        if merged and _differ_only_in_devices(merged[-1], block):
+            devices = dict.fromkeys((*merged[-1].devices, *block.devices))
+            merged[-1] = replace(block, devices=tuple(devices))
+        else:
+            merged.append(block)
+    return merged
+
+
+def _differ_only_in_devices(first: CommandBlock, second: CommandBlock) -> bool:
+    return replace(first, devices=second.devices) == second
+
+
+def _joined_checks(blocks: Sequence[CommandBlock]) -> list[CommandBlock]:
+    """Join consecutive checks for the same hosts, so that the operator pastes fewer blocks."""
+    joined: list[CommandBlock] = []
+    for block in blocks:
+        if joined and _are_for_same_shells(joined[-1], block):
+            last = joined[-1]
+            lines = (*last.lines, *block.lines)
+            notes, requirements = (*last.notes, *block.notes), (*last.requirements, *block.requirements)
+            joined[-1] = replace(last, lines=lines, notes=notes, requirements=requirements)
+        else:
+            joined.append(block)
+    return joined
+
+
+def _are_for_same_shells(first: CommandBlock, second: CommandBlock) -> bool:
+    are_shell_blocks = first.kind is CommandKind.SHELL and second.kind is CommandKind.SHELL
+    return are_shell_blocks and first.devices == second.devices
+
+
+def _as_pasted(blocks: Sequence[CommandBlock]) -> tuple[CommandBlock, ...]:
+    """Put the shell commands of each block into a subshell, and mark a block with an untested command."""
+    wrapped = []
+    for block in blocks:
+        if block.kind is not CommandKind.SHELL:
+            wrapped.append(block)
+            continue
+        has_untested_command = any(_UNTESTED.search(line) for line in block.lines)
+        is_tested = block.is_tested and not has_untested_command
+        outline = block.outline or Outline(after=block.lines)
+        wrapped.append(replace(in_subshell(block), is_tested=is_tested, outline=outline))
+    return tuple(wrapped)

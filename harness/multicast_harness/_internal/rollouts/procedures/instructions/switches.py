@@ -1,0 +1,270 @@
+"""The instructions for the steps that change a switch."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from multicast_harness._internal.changes.needs.state import SiteState
+from multicast_harness._internal.emit import data
+from multicast_harness._internal.emit.differences import (
+    ALL_LINKS,
+    Check,
+    Script,
+    confirmation,
+    list_checks,
+    made_tentative,
+    supports,
+    write_change,
+)
+from multicast_harness._internal.emit.model import Effect, Scope
+from multicast_harness._internal.ingest.site_network.switches import Switch
+from multicast_harness._internal.rollouts.procedures.instructions.model import (
+    CommandBlock,
+    CommandKind,
+    Instructions,
+)
+from multicast_harness._internal.rollouts.procedures.instructions.switch_checks import (
+    member_check,
+    state_checks,
+)
+from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
+from multicast_harness._internal.rollouts.procedures.ordering.multicast_templates import (
+    SESSIONS,
+    multicast_steps,
+)
+from multicast_harness._internal.rollouts.procedures.ordering.steps import StepTransition
+from multicast_harness._internal.rollouts.procedures.ordering.switch_commands import (
+    ChosenCommands,
+    choose_commands,
+    switch_changes,
+)
+from multicast_harness._internal.rollouts.procedures.ordering.switch_effects import (
+    applied_effects,
+    switch_outages,
+)
+from multicast_harness._internal.rollouts.procedures.ordering.switch_settings import settings_to_change
+from multicast_harness._internal.text import join_names
+
+_NO_COMMANDS = "Enter no commands, because this step changes no line of the configuration."
+_IN_PLACE_NOTE = (
+    "If a line replaces another, change it in place, or add it first with a free sequence number. Removing "
+    "the old line first can interrupt traffic."
+)
+_CONFIRM_NOTE = (
+    "Enter these lines only if all checks have passed. Without them, the switch reverts the change when the "
+    'minutes of "commit confirmed" have elapsed.'
+)
+_RECOVERY_NOTE = "First wait until all links are up again, and until the cluster has recovered."
+_ACCESS_LIST_NOTE = "Ignore the sequence numbers and the counters. The switch may print ports by their names."
+_VLAN_LIST_NOTE = "The switch may print a long list of VLANs on several lines."
+_VLAN_BLOCK_NOTE = (
+    'EOS joins VLANs with the same settings in one block. If the output is empty, use "show vlan".'
+)
+
+
+def switch_instructions(transition: StepTransition) -> Instructions:
+    """Return the instructions for a step that only changes switches."""
+    instructions = Instructions()
+    for name, before, after in switch_changes(transition):
+        part = Instructions(
+            commands=tuple(_change(name, before=before, after=after, is_tentative=True)),
+            checks=tuple(_checks(name, before, after)),
+            undo=tuple(_change(name, before=after, after=before)),
+        )
+        instructions = instructions.then(part)
+    return instructions
+
+
+def confirmations(transition: StepTransition) -> list[CommandBlock]:
+    """Return the commands that keep the tentative changes of a step. They follow all checks of the step."""
+    blocks = []
+    for name, before, after in switch_changes(transition):
+        if name not in before.switches or name not in after.switches:
+            continue
+        has_commands = bool(choose_commands(name, before, after).script.stages)
+        if has_commands and (lines := confirmation(after.switches[name])):
+            blocks.append(
+                CommandBlock(devices=(name,), lines=lines, kind=CommandKind.SWITCH, notes=(_CONFIRM_NOTE,))
+            )
+    return blocks
+
+
+def save_commands(transitions: Sequence[StepTransition]) -> tuple[CommandBlock, ...]:
+    """Return the commands that save the configuration of each switch that the steps change.
+
+    Junos and RouterOS need none, because they save each change at once.
+    """
+    changed: dict[str, Switch | None] = {}
+    for transition in transitions:
+        for name, _, after in switch_changes(transition):
+            changed[name] = after.switches.get(name)
+    blocks: list[CommandBlock] = []
+    for name, switch in changed.items():
+        if switch is not None:  # A switch that is removed needs no saving.
+            blocks += _save(name, switch)
+    return tuple(blocks)
+
+
+def _save(name: str, switch: Switch) -> Iterator[CommandBlock]:
+    """Yield the block that saves a configuration, unless the platform saves each change at once."""
+    is_tested = supports(switch)
+    platform = data.platform_for_profile(switch.configuration.platform.profile)
+    if platform is not None and platform.save:
+        yield CommandBlock(
+            devices=(name,), lines=(platform.save,), kind=CommandKind.SWITCH, is_tested=is_tested
+        )
+    elif not is_tested:
+        yield _manual(name, "Save the running configuration.")
+
+
+def _manual(name: str, *sentences: str, notes: Sequence[str] = ()) -> CommandBlock:
+    return CommandBlock(devices=(name,), lines=sentences, kind=CommandKind.MANUAL, notes=tuple(notes))
+
+
+def _change(
+    name: str, before: SiteState, after: SiteState, *, is_tentative: bool = False
+) -> Iterator[CommandBlock]:
+    """Yield the blocks that take a switch from one state to another. The first block has the warnings."""
+    old, new = before.switches.get(name), after.switches.get(name)
+    if new is None:
+        yield _manual(name, "Disconnect the switch.")
+        return
+    if old is None:
+        yield _manual(name, f"Load {new.configuration.ledger.source}, and connect the switch.")
+        return
+
+    chosen = choose_commands(name, before, after)
+    rows = [effect.row for effect in applied_effects(old, new)]
+    if chosen.withheld:
+        first, *others = _without_editor(old, new, chosen.withheld)
+    else:
+        script = made_tentative(chosen.script, new) if is_tentative else chosen.script
+        first, *others = _script_blocks(name, script, before)
+    warnings = [*_effect_notes(name, rows, before, after), *_warnings(chosen, before)]
+    yield replace(first, notes=(*first.notes, *warnings))
+    yield from others
+    if any(row.interrupts is Scope.SWITCH for row in rows):
+        yield from _save(name, new)
+        yield CommandBlock(
+            devices=(name,),
+            lines=("reload",),
+            kind=CommandKind.SWITCH,
+            notes=("Confirm the prompt, and wait for the switch.",),
+            is_tested=supports(new),
+        )
+
+
+def _script_blocks(name: str, script: Script, state: SiteState) -> Iterator[CommandBlock]:
+    """Yield the blocks of a verified script. There is at least one."""
+    notes = script.notes
+    for stage in script.stages:
+        if stage.awaited == ALL_LINKS:
+            notes = (*notes, _RECOVERY_NOTE)
+        elif stage.awaited:
+            yield from member_check(name, stage.awaited, state)
+        yield CommandBlock(devices=(name,), lines=stage.lines, kind=CommandKind.SWITCH, notes=notes)
+        notes = ()
+    if script.manual or not script.stages:
+        yield _manual(name, *(script.manual or [_NO_COMMANDS]))
+    if script.closing:
+        yield CommandBlock(devices=(name,), lines=script.closing, kind=CommandKind.SWITCH)
+
+
+def _without_editor(old: Switch, new: Switch, reason: str) -> Iterator[CommandBlock]:
+    """Yield the settings to change by hand, and the untested commands for the multicast settings."""
+    steps = multicast_steps(old, new)
+    sentences = settings_to_change(old, new, omits_multicast=bool(steps))
+    if sentences or not steps:
+        notes = [f"The commands are withheld, because {reason}."]
+        if len(sentences) > 1:
+            notes.append(_IN_PLACE_NOTE)
+        yield _manual(new.name, *(sentences or [_NO_COMMANDS]), notes=notes)
+    if steps:
+        opening, closing = SESSIONS[new.device.platform]
+        commands = [line for step in steps for line in step.lines]
+        yield CommandBlock(
+            devices=(new.name,),
+            lines=(*opening, *commands, *closing),
+            kind=CommandKind.SWITCH,
+            notes=tuple(dict.fromkeys(_sentence(step.watch) for step in steps if step.watch)),
+            is_tested=False,
+        )
+
+
+def _effect_notes(name: str, rows: Sequence[Effect], before: SiteState, after: SiteState) -> list[str]:
+    """Return the interruptions of the links in use, and the preconditions of the commands."""
+    clauses = [row.interruption for switch, row in switch_outages(before, after).rows if switch == name]
+    clauses += [row.precondition for row in rows if row.precondition]
+    return [_sentence(clause) for clause in dict.fromkeys(clauses)]
+
+
+def _sentence(clause: str) -> str:
+    return f"{clause[0].upper()}{clause[1:]}."
+
+
+def _warnings(chosen: ChosenCommands, state: SiteState) -> Iterator[str]:
+    """Yield the warnings about the needs and links that some commands interrupt."""
+    if chosen.interruption.harm is not None:
+        yield f"These commands are not safe in this state: {chosen.interruption.harm}."
+    elif chosen.interruption.needs:
+        needs = assessment_of(state).needs
+        titles = []
+        for name in chosen.interruption.needs:
+            need = needs.get(name)  # A need may not exist yet before the change.
+            titles.append(name if need is None else need.title)
+        yield f"This change interrupts {join_names(titles)} until it is complete."
+    if chosen.is_urgent:
+        yield "Paste all lines at once, because a link does not work until the last of them."
+
+
+def _checks(name: str, before: SiteState, after: SiteState) -> Iterator[CommandBlock]:
+    """Yield the blocks that show whether a switch has its new configuration, and whether that works."""
+    old, new = before.switches.get(name), after.switches.get(name)
+    if old is None or new is None:
+        state = "down" if new is None else "up"
+        yield _manual(name, f"Check on the neighbouring devices that the links to the switch are {state}.")
+        return
+    change = write_change(old, new)
+    # If commands are withheld for some ports, the lines that result from them are not known either.
+    is_partial_step = bool(old.parts or new.parts)
+    is_partly_withheld = is_partial_step and bool(change.withheld)
+    are_lines_known = supports(old, new) and not is_partly_withheld
+    checks = list_checks(old, new) if are_lines_known else []
+    for check in checks:
+        yield CommandBlock(
+            devices=(name,),
+            lines=(check.command,),
+            kind=CommandKind.SWITCH,
+            notes=tuple(_check_notes(check, new.device.platform)),
+            expected=check.expected,
+            unexpected=check.unexpected,
+        )
+    operational = list(state_checks(name, before, after))
+    yield from operational
+    is_complete = bool(checks or (operational and are_lines_known)) and not change.commands.manual
+    if not is_complete:
+        yield _manual(name, "Check that the running configuration has each setting that was changed by hand.")
+
+
+def _check_notes(check: Check, platform: str) -> Iterator[str]:
+    """Yield the ways in which the output of a switch may differ from the lines that a check expects."""
+    if check.is_ordered:
+        yield "The lines must appear in this order."
+    if "access-lists" in check.command:
+        yield _ACCESS_LIST_NOTE
+    if "section ^vlan." in check.command and platform == "arista-eos":
+        yield _VLAN_BLOCK_NOTE
+    if any(_lists_vlans(line) for line in check.expected):
+        yield _VLAN_LIST_NOTE
+    if any(_lists_interfaces(line) for line in (*check.expected, *check.unexpected)):
+        yield "The switch may list the interfaces in another order."
+
+
+def _lists_interfaces(line: str) -> bool:
+    # A comma marks a list. Only the lines of RouterOS begin with a slash, and their lists name interfaces.
+    return "," in line and line.startswith("/")
+
+
+def _lists_vlans(line: str) -> bool:
+    return "," in line and " vlan " in line and not _lists_interfaces(line)

@@ -1,0 +1,94 @@
+"""Report whether a change has an order of steps in which quorum holds.
+
+The change check does not import the rehearsal. ``mcast check-change`` passes ``check_order`` to it in
+``NeedOptions``.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from multicast_harness._internal.changes.change_check.line_diff import Unverified
+from multicast_harness._internal.changes.change_check.needs_check import OrderFindings
+from multicast_harness._internal.changes.needs.reloading import fixed_changes
+from multicast_harness._internal.changes.needs.state import SiteState, is_same_config
+from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
+from multicast_harness._internal.rollouts.procedures.ordering.differences import switch_differs
+from multicast_harness._internal.rollouts.procedures.ordering.reconvergence import reconvergence_assumptions
+from multicast_harness._internal.rollouts.procedures.ordering.search import Goal, Order, OrderSearch
+from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction
+from multicast_harness._internal.rollouts.procedures.ordering.syntax import StepParser
+from multicast_harness._internal.rollouts.procedures.ordering.vpc_suspension import suspension_assumptions
+from multicast_harness._internal.text import join_names
+
+_LABEL = "a step of the change"
+_REHEARSE = "run mcast rehearse for a procedure"
+
+
+def check_order(old: SiteState, new: SiteState, source: str) -> OrderFindings:
+    """Search for a safe order, and return the findings. ``source`` is the new corosync.conf."""
+    order = _search_without_snooping(old, new)
+    if order.harm and order.transitions:
+        return OrderFindings(unverified=(_report_unsafe_order(order, old, new, source),))
+    doubts = tuple(dict.fromkeys(_possible_outages(order)))
+    if not order.harm and _stops_running_node(order, old):
+        note = f"Quorum holds only if corosync is stopped on each node while its links change; {_REHEARSE}."
+        return OrderFindings(unverified=doubts, notes=(note,))
+    return OrderFindings(unverified=doubts)
+
+
+def _possible_outages(order: Order) -> Iterator[Unverified]:
+    """Yield the interruptions that an order may have, although the search has not predicted them."""
+    for transition in order.transitions:
+        start = order.transitions[0].before
+        assumptions = (
+            *suspension_assumptions(start, transition, _LABEL),
+            *reconvergence_assumptions(transition, _LABEL),
+        )
+        for assumption in assumptions:
+            yield Unverified(file=assumption.file, reason=assumption.reason, code=assumption.code)
+
+
+def _search_without_snooping(old: SiteState, new: SiteState) -> Order:
+    # Snooping is too slow to simulate for every order, and the transition covers the loss that it causes.
+    setting = replace(old.setting, simulates_snooping=False)
+    start = replace(old, setting=setting)
+    end = replace(new, setting=setting)
+    return OrderSearch(StepParser(start, end), Goal.of(end), weighs_needs=False).run(start)
+
+
+def _stops_running_node(order: Order, old: SiteState) -> bool:
+    # If an order starts corosync on a node that ran it at the beginning, an earlier step has stopped it.
+    for transition in order.transitions:
+        if any(node in old.running for node in transition.step.devices(StepAction.START)):
+            return True
+    return False
+
+
+def _report_unsafe_order(order: Order, old: SiteState, new: SiteState, source: str) -> Unverified:
+    file, steps = source, "the steps"
+    switches = [name for name in new.switches if switch_differs(old, new, name)]
+    if switches and is_same_config(old.config, new.config):
+        # corosync.conf does not change, so the finding belongs to the first switch that does.
+        file = new.switches[switches[0]].configuration.ledger.source
+        steps = f"the changes to {join_names(switches)}"
+    problem = _describe_problem(order, old, new, steps)
+    last_step = order.transitions[-1].step
+    return Unverified(file=file, reason=f'{problem}; after "{last_step.text}", {order.harm}; {_REHEARSE}')
+
+
+def _describe_problem(order: Order, old: SiteState, new: SiteState, steps: str) -> str:
+    """Return the most specific reason why the search has found no safe order."""
+    last = order.transitions[-1]
+    if last.is_impossible:
+        return f"no order of {steps} can be performed"
+    settings_needing_restart = list(fixed_changes(old.config, new.config))
+    if settings_needing_restart and last.step.devices(StepAction.RESTART):
+        setting = settings_needing_restart[0]
+        if assessment_of(last.after).membership.is_whole:
+            return f"the new {setting} needs a restart of corosync on each node"
+        return f"a rolling restart splits the cluster, because of the new {setting}"
+    if order.is_exhaustive:
+        return f"every order of {steps} loses quorum"
+    return f"no order of {steps} was found in which quorum holds"

@@ -1,0 +1,46 @@
+"""Predict the instructions that lead from one version of a site to another, without rehearsing them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from typing import NamedTuple
+
+from multicast_harness._internal.changes.change_check.inputs.snapshot_files import parse_snapshots
+from multicast_harness._internal.changes.needs.cablings.search import Cablings
+from multicast_harness._internal.ingest.edited_archives import apply_edits
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.rollouts.procedures.instructions.model import CommandBlock, Instructions
+from multicast_harness._internal.rollouts.procedures.instructions.steps import step_instructions
+from multicast_harness._internal.rollouts.procedures.instructions.switches import (
+    confirmations,
+    save_commands,
+)
+from multicast_harness._internal.rollouts.procedures.ordering.candidates import alternatives, best_order
+from multicast_harness._internal.rollouts.procedures.ordering.steps import with_undo_versions
+from multicast_harness._internal.rollouts.procedures.ordering.syntax import StepParser
+from multicast_harness._internal.rollouts.procedures.recorded_state import with_recorded_state
+
+
+class PredictedInstructions(NamedTuple):
+    """The instructions of each step, and the blocks that make the changes of the switches permanent."""
+
+    steps: Sequence[Instructions]
+    save: Sequence[CommandBlock]
+
+
+def predict_instructions(old: Site, new: Site, on_progress: Callable[[str], None]) -> PredictedInstructions:
+    """Return the instructions of the procedure that a rehearsal would prefer. Raises HarnessError."""
+    old, new = parse_snapshots(*apply_edits(old, new), lambda _name: None, from_files=())
+    start, end = with_recorded_state(Cablings([old, new]).versions, old).states
+    parser = StepParser(start, end, {})
+    procedure, is_safe = best_order(parser)
+    if not is_safe:
+        alternative = next(alternatives(parser, has_order=False, on_progress=on_progress), None)
+        procedure = procedure if alternative is None else alternative.procedure
+    transitions = with_undo_versions(procedure.transitions)
+    steps = [step_instructions(transition, procedure=transitions) for transition in transitions]
+    # A further commit on a switch confirms the previous one, so each switch needs only one confirmation.
+    confirming: dict[CommandBlock, None] = {}
+    for transition in transitions:
+        confirming.update(dict.fromkeys(confirmations(transition)))
+    return PredictedInstructions(steps, (*confirming, *save_commands(transitions)))

@@ -1,0 +1,91 @@
+"""Run the change check on NEW and on the intermediate states, before they are rehearsed."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+
+from multicast_harness._internal.changes.change_check.check_result import CheckResult
+from multicast_harness._internal.changes.change_check.gate import ChangeCheck
+from multicast_harness._internal.changes.change_check.load_check import Loader, check_loading
+from multicast_harness._internal.changes.change_check.needs_check import NeedOptions
+from multicast_harness._internal.changes.change_check.report import NEEDS_TITLE, ChangeReport
+from multicast_harness._internal.changes.needs.cablings.search import Cablings
+from multicast_harness._internal.changes.needs.state import SiteState
+from multicast_harness._internal.changes.tickets.check import Evaluate, TicketCheck
+from multicast_harness._internal.engine.batch.coordinator import Batch
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.rollouts.rehearsal.coverage import without_applied
+from multicast_harness._internal.rollouts.rehearsal.inputs import Rollout
+
+_RESULTS = {
+    ExitCode.PASSED: "no fault was found",
+    ExitCode.UNVERIFIED: "no fault is certain, but doubts remain",
+    ExitCode.FAILED: "faulty",
+}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class EndStateCheck:
+    """Checks a rollout as ``check-change`` does, except for the lines that the replica applies.
+
+    ``evaluate`` applies the user's acceptances to a result.
+    """
+
+    rollout: Rollout
+    fencing: str | None
+    options: NeedOptions
+    load: Loader
+    evaluate: Evaluate
+    on_progress: Callable[[str], None]
+
+    def run(self) -> ChangeReport:
+        """Return the report. Raises HarnessError if the input cannot be checked."""
+        inputs = self.rollout.inputs
+        self.on_progress("checking the new state")
+        if inputs.tickets:
+            check = TicketCheck(site=inputs.old, check=self._compare_edited, evaluate=self.evaluate)
+            return check.run(inputs.tickets, (), steps=False)
+        return self.evaluate(self._compare(inputs.old, inputs.new, self.rollout.states))
+
+    def _compare_edited(self, old: Site, new: Site) -> CheckResult:
+        """Compare the sites that the check of a ticket generates, whose lines have their own numbers."""
+        versions = Cablings((old, new), self.fencing, self.options.flows, self.options.ignored).versions
+        return self._compare(old, new, versions.states)
+
+    def _compare(self, old: Site, new: Site, states: Sequence[SiteState]) -> CheckResult:
+        def report_progress(_finished_networks: int, activity: str) -> None:
+            self.on_progress(f"checking the new state, {activity}")
+
+        check = ChangeCheck(old, new, fencing=self.fencing, needs=self.options)
+        result = check.run(Batch(), report_progress)
+        result = check_loading(result, old, new, self.load)
+        result = without_applied(result, (old, new), states)
+        for name, folder in self.rollout.inputs.folders.items():
+            self.on_progress(f"checking {name}")
+            old_and_intermediate = (self.rollout.parser.old, self.rollout.folders[name])
+            result = folder.add_findings(result, old_and_intermediate, self.load)
+        return result
+
+
+def is_viable(report: ChangeReport) -> bool:
+    """Return whether the cluster can run in the new state, even if the check fails for another reason."""
+    return not (report.failed_needs or report.result.rejections)
+
+
+def describe_failure(report: ChangeReport) -> str:
+    """Return a clause with the failure of the new state and its cause, or an empty string."""
+    if report.exit_code is not ExitCode.FAILED:
+        return ""
+    return f"in the new state, {report.verdict.removeprefix('FAILED: ')}"
+
+
+def end_state_lines(report: ChangeReport) -> Iterator[str]:
+    """Yield the result for the new state, with the sections of the check that have failed."""
+    yield f"New state: {_RESULTS[report.exit_code]}"
+    yield from (f"  {need}" for need in report.failed_needs)
+    for section in report.sections:
+        if section.is_failed and section.title != NEEDS_TITLE:
+            yield f"  {section.title}:"
+            yield from (f"    {line}" for line in section.lines)

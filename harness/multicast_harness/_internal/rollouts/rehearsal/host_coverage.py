@@ -1,0 +1,208 @@
+"""Decide whether a replica can build a host, and which changes to the host's settings it applies."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+
+from multicast_harness._internal.changes.change_check.line_diff import SettingChange
+from multicast_harness._internal.ingest.configs.linux.links import DOWN, PEER_PORT
+from multicast_harness._internal.ingest.draft.bonds import kernel_mode
+from multicast_harness._internal.ingest.site_network.hosts import Exit, Host
+from multicast_harness._internal.ingest.site_network.wiring import Card
+from multicast_harness._internal.rollouts.rehearsal.host_links import host_table
+from multicast_harness._internal.site.attachments import OVS
+from multicast_harness._internal.site.devices import Port, Value
+from multicast_harness._internal.site.host_settings import options
+from multicast_harness._internal.site.host_settings.defaults import resolve_port, resolve_settings
+from multicast_harness._internal.site.hosts import OVS_INTERNAL
+
+_SUPPORTED = frozenset({"", "veth", "bond", "bridge", "vlan", OVS_INTERNAL})
+"""The kinds of interfaces that a replica builds. A container's veth interface becomes a card."""
+_OVS_BOND_MODES = frozenset({"lacp", "active-backup", "balance-slb", "balance-tcp"})
+_OVS_VLAN_MODES = frozenset({"access", "trunk", "native-tagged", "native-untagged"})
+_STRUCTURAL = frozenset(
+    {"mtu", "vlans", "pvid", "default_pvid", "other_addresses", "autostart", DOWN, PEER_PORT}
+)
+"""The settings that reach a replica through the interfaces, VLANs and addresses of its hosts."""
+
+
+def unsupported_interfaces(
+    host: Host, direct_cables: Collection[Card] = (), unneeded: Collection[str] = ()
+) -> Iterator[str]:
+    """Describe the interfaces below the host's addresses and queriers that a replica cannot build.
+
+    ``direct_cables`` holds the cards that are cabled directly to another host. ``unneeded`` names the
+    interfaces that no need uses. A card can stand in for a tunnel below them.
+    """
+    for interface, paths in host.exits.items():
+        if problem := _why_links_unsupported(host, paths, direct_cables):
+            yield f"{interface} of {host.name} {problem}"
+        layers: list[str] = []
+        for path in paths:
+            layers += path.layers
+        for name in dict.fromkeys(layers):
+            if interface in unneeded and host.tracer.interfaces[name].kind == "vxlan":
+                continue
+            if problem := _why_unsupported(host, name):
+                yield f"{name} of {host.name} {problem}"
+
+
+def _why_links_unsupported(host: Host, paths: Sequence[Exit], direct_cables: Collection[Card]) -> str:
+    """Return the reason why a replica cannot connect an interface to its uplinks, or an empty string."""
+    uplinks = {path.uplink for path in paths}
+    if len(uplinks) <= 1:
+        return ""
+    # Several uplinks form a loop, which a replica breaks only with RSTP between the hosts' own bridges.
+    for path in paths:
+        passes_meshed_bridge = any(name in host.meshed_bridges for name in path.layers)
+        if not passes_meshed_bridge:
+            return (
+                "leads to several links, which requires an Open vSwitch bridge that runs RSTP on all of them"
+            )
+    for uplink in uplinks:
+        leads_only_to_hosts = all(Card(host.name, card) in direct_cables for card in uplink.cards)
+        if not leads_only_to_hosts:
+            return (
+                "leads to several links that do not form a mesh or a ring of hosts, and the replica's "
+                "switches do not exchange BPDUs with hosts"
+            )
+    return ""
+
+
+def _why_unsupported(host: Host, name: str) -> str:
+    """Return the reason why a replica cannot build an interface, or an empty string."""
+    interface = host.tracer.interfaces[name]
+    if interface.kind not in _SUPPORTED:
+        return f"has the type {interface.kind}"
+    bond = host.device.lags.get(name)
+    if bond is not None and not _has_known_mode(bond, is_ovs_bond=interface.is_ovs_bond):
+        return "has an unknown bonding mode"
+    fail_mode = resolve_settings(host.device, name).get("fail_mode", "standalone")
+    if fail_mode != "standalone":
+        return "forwards only the traffic that its OpenFlow rules allow"
+    vlan_mode = _port_options(host, name).get("vlan_mode", "trunk")
+    if vlan_mode not in _OVS_VLAN_MODES:
+        return f"has the VLAN mode {vlan_mode}"
+    return ""
+
+
+def _has_known_mode(bond: Port, *, is_ovs_bond: bool) -> bool:
+    if is_ovs_bond:
+        return bond.bundling in _OVS_BOND_MODES
+    return bool(kernel_mode(bond))
+
+
+def applied_changes(changes: Sequence[SettingChange], before: Host, after: Host) -> list[SettingChange]:
+    """Return the changed lines of a host's network configuration whose whole effect a replica reproduces."""
+    built = _built_interfaces(before) | _built_interfaces(after)
+    # A line cannot be traced to a single setting, so one omitted change disqualifies the whole interface.
+    incomplete = set()
+    for name in built:
+        if _ignored_settings(before, name) != _ignored_settings(after, name):
+            incomplete.add(name)
+
+    applied = []
+    for change in changes:
+        subjects = change.setting.subjects
+        concerns_built_interface = any(name in built for name in subjects)
+        concerns_omitted_change = any(name in incomplete for name in subjects)
+        if change.setting.is_used and concerns_built_interface and not concerns_omitted_change:
+            applied.append(change)
+    return applied
+
+
+def runs_ignored_tree(host: Host, card: str = "") -> bool:
+    """Return whether a bridge of a host runs a spanning tree that the replica omits.
+
+    Such a bridge may block its ports whenever the host's configuration is applied. With ``card``, only the
+    bridges above that card count.
+    """
+    built_bridges = _built_interfaces(host) & host.device.bridges.keys()
+    for name in built_bridges:
+        stack = host.device.network.stack(host.tracer.interfaces[name])
+        lower_names = {lower.name for lower in stack}
+        if card and card not in lower_names:
+            continue
+        settings = host.device.bridges[name].settings
+        # A replica runs RSTP only on the bridges of a mesh, and never runs STP.
+        omits_rstp = settings.get("rstp") and name not in host.meshed_bridges
+        if settings.get("stp") or omits_rstp:
+            return True
+    return False
+
+
+def _built_interfaces(host: Host) -> set[str]:
+    """Return the interfaces that the replica of a host has, including those of Open vSwitch."""
+    names = set(host_table(host, vlans=()).links)
+    for paths in host.exits.values():
+        for path in paths:
+            names.update(path.layers)
+    return names
+
+
+def _port_options(host: Host, name: str) -> Mapping[str, Value]:
+    for bridge in host.device.bridges.values():
+        if name in bridge.port_options:
+            return resolve_port(bridge, name)
+    return {}
+
+
+def _ignored_settings(host: Host, name: str) -> dict[tuple[object, ...], Value]:
+    """Return the stored settings of an interface that its replica does not have.
+
+    The result serves only to compare two versions. Each key begins with the scope of its setting.
+    """
+    if name not in host.tracer.interfaces:
+        return {}
+    ignored: dict[tuple[object, ...], Value] = {}
+    applied_interface_keys = _applied_interface_keys(host, name)
+    for key, value in resolve_settings(host.device, name).items():
+        if key not in applied_interface_keys:
+            ignored["interface", key] = value
+
+    applied_port_keys = _applied_port_keys(host, name)
+    for key, value in _port_options(host, name).items():
+        if key not in applied_port_keys:
+            ignored["port", key] = value
+
+    routed = host.device.routed.get(name)
+    if routed is not None and routed.vrf:
+        ignored["interface", "vrf"] = routed.vrf
+
+    for vlan, querier in host.device.querier.vlans.items():
+        for key, value in querier.settings.items():
+            if key not in options.BRIDGE_VLAN:
+                ignored["vlan", vlan, key] = value
+    return ignored
+
+
+def _applied_interface_keys(host: Host, name: str) -> set[str]:
+    """Return the names of the settings that a replica applies to an interface."""
+    keys = {*_STRUCTURAL, *options.FLAGS}
+    bridge = host.device.bridges.get(name)
+    if bridge is not None:
+        keys.update(options.OVS_BRIDGE if bridge.kind == OVS else options.BRIDGE)
+    if name in host.meshed_bridges:
+        keys.update(options.RSTP_BRIDGE)
+    if name in host.device.lags:
+        if host.tracer.interfaces[name].is_ovs_bond:
+            keys.update(options.OVS_BOND)
+        else:
+            keys.update(options.BOND)
+    return keys
+
+
+def _applied_port_keys(host: Host, name: str) -> set[str]:
+    """Return the names of the settings that a replica applies to an interface as a bridge port."""
+    interface = host.tracer.interfaces[name]
+    keys = set(_STRUCTURAL)
+    # A bridge without a master counts as a port of itself.
+    bridge_name = interface.master or name
+    bridge = host.device.bridges.get(bridge_name)
+    if bridge is not None and bridge.kind == OVS:
+        keys.update(options.OVS_PORT)
+    else:
+        keys.update(options.BRIDGE_PORT)
+    if interface.master in host.meshed_bridges:
+        keys.update(options.RSTP_PORT)
+    return keys

@@ -1,0 +1,59 @@
+"""The known limits of a rehearsal that can reverse a pass, as assumptions."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.verdicts.host_load import longest_delay_s, scheduling_delay
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.changes.needs.balancing_bonds import balancing_assumptions
+from multicast_harness._internal.changes.needs.state import SiteState
+from multicast_harness._internal.engine.runner.retry import UNNOTICED_TOKEN_SHARE
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.replica.site_replica import SOURCE
+from multicast_harness._internal.rollouts.procedures.ordering.reconvergence import reconvergence_assumptions
+from multicast_harness._internal.rollouts.procedures.ordering.switch_commands import (
+    choose_commands,
+    switch_changes,
+)
+from multicast_harness._internal.rollouts.procedures.ordering.vpc_suspension import suspension_assumptions
+from multicast_harness._internal.rollouts.rehearsal.manual_changes import may_lose_quorum_midway
+from multicast_harness._internal.rollouts.rehearsal.schedule import Slot
+
+
+def step_limits(start: SiteState, slot: Slot, label: str) -> Iterator[Assumption]:
+    """Yield the limits of the step that ``label`` names. ``start`` is the state before the rollout."""
+    for name, before, after in switch_changes(slot.transition):
+        if name not in before.switches or name not in after.switches:
+            continue
+        if choose_commands(name, before, after).withheld and may_lose_quorum_midway(name, before, after):
+            reason = (
+                f"{label} changes {name} by hand, and the states between these changes are not rehearsed; "
+                "quorum depends on their order"
+            )
+            file = after.switches[name].configuration.ledger.source
+            yield AssumptionCode.MANUAL_COMMANDS.assumption(file=file, reason=reason)
+
+    yield from suspension_assumptions(start, slot.transition, label)
+    yield from reconvergence_assumptions(slot.transition, label)
+
+    # A member whose port still blocks has a carrier, so the bond already uses it.
+    for state in (slot.transition.after, *(phase.state for phase in slot.phases)):
+        assumptions = list(balancing_assumptions(start, state, label))
+        if assumptions:
+            yield from assumptions
+            return
+
+
+def load_assumptions(history: History, first_step_s: float) -> Iterator[Assumption]:
+    """Yield an assumption if this host delayed a run for long enough that corosync can notice it.
+
+    Such a delay can shorten an outage, or stop the timers of all nodes during it. A delay that was recorded
+    before the first step, such as a slow set-up of the lab, cannot do so.
+    """
+    delay_s = longest_delay_s(history, history.plan.duration_s, from_s=first_step_s)
+    timeouts_s = [tool.token_s for tool in history.plan.tools if isinstance(tool, PlanCorosync)]
+    if delay_s >= UNNOTICED_TOKEN_SHARE * min(timeouts_s):
+        reason = f"{scheduling_delay(delay_s)}, which may have shortened an outage in the lab"
+        yield AssumptionCode.HOST_LOAD.assumption(file=SOURCE, reason=reason)

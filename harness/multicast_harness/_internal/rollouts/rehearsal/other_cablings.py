@@ -1,0 +1,69 @@
+"""Predict a procedure with the other cablings that the input allows."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Hashable
+from dataclasses import replace
+
+from multicast_harness._internal.changes.needs.cablings.doubts import (
+    CablingDoubt,
+    Evaluation,
+    find_cabling_doubt,
+)
+from multicast_harness._internal.changes.needs.cablings.search import Alternative
+from multicast_harness._internal.changes.needs.state import SiteState
+from multicast_harness._internal.rollouts.procedures.ordering.procedures import RolloutProcedure
+from multicast_harness._internal.rollouts.procedures.ordering.steps import perform
+from multicast_harness._internal.rollouts.procedures.ordering.syntax import StepParser
+from multicast_harness._internal.rollouts.rehearsal.inputs import Rollout
+from multicast_harness._internal.rollouts.rehearsal.rehearser import ProcedureTrial
+
+Predictor = Callable[[SiteState, RolloutProcedure], ProcedureTrial]
+"""Predicts a procedure that begins in a state."""
+
+
+def find_doubt(rollout: Rollout, trial: ProcedureTrial, predict: Predictor) -> CablingDoubt | None:
+    """Return the doubt about the cabling on which the prediction of a procedure depends, or None."""
+    procedure = trial.procedure
+
+    def evaluate(alternative: Alternative | None) -> Evaluation:
+        if alternative is None:
+            return _evaluation(trial)
+        start = alternative.apply(rollout.parser.old)
+        return _evaluation(predict(start, _performed_again(procedure, start, alternative)))
+
+    states = [rollout.parser.old, *(transition.after for transition in procedure.transitions)]
+    return find_cabling_doubt(rollout.cablings, states, evaluate)
+
+
+def with_cabling(rollout: Rollout, alternative: Alternative) -> Rollout:
+    """Return a rollout with another cabling."""
+    states = tuple(map(alternative.apply, rollout.states))
+    old, new = states[:2]
+    folders = {name: alternative.apply(state) for name, state in rollout.folders.items()}
+    given = None if rollout.given is None else _performed_again(rollout.given, old, alternative)
+    return replace(rollout, states=states, folders=folders, parser=StepParser(old, new, folders), given=given)
+
+
+def _performed_again(
+    procedure: RolloutProcedure, start: SiteState, alternative: Alternative
+) -> RolloutProcedure:
+    """Perform the steps of a procedure with another cabling. They still change the same switch ports."""
+    state, transitions = start, []
+    for transition in procedure.transitions:
+        operations = []
+        for operation in transition.step.operations:
+            source = None if operation.source is None else alternative.apply(operation.source)
+            operations.append(replace(operation, source=source))
+        transitions.append(perform(state, replace(transition.step, operations=tuple(operations))))
+        state = transitions[-1].after
+    return replace(procedure, transitions=tuple(transitions))
+
+
+def _evaluation(trial: ProcedureTrial) -> Evaluation:
+    ranks: dict[Hashable, int] = {}
+    for number, result in enumerate(trial.results[1:], 1):
+        ranks[number] = int(bool(result.harm))
+        for name, need in result.needs.items():
+            ranks[number, name] = need.health.rank
+    return Evaluation(is_harmful=not trial.is_safe, ranks=ranks)

@@ -1,0 +1,183 @@
+"""Format a runbook as text.
+
+Commands begin in the first column and are never wrapped, so that they can be pasted as they are. The way back
+follows the last step, so that the operator does not paste it together with a step. The shell functions
+come last, so that the runbook opens with the change.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from multicast_harness._internal.rollouts.procedures.instructions.model import CommandBlock, CommandKind
+from multicast_harness._internal.rollouts.procedures.instructions.shell import Preamble
+from multicast_harness._internal.rollouts.procedures.instructions.switches import confirmations
+from multicast_harness._internal.rollouts.rehearsal.runbook import Runbook, RunbookStep
+from multicast_harness._internal.terminal import wrap_lines
+from multicast_harness._internal.text import count, join_names
+
+COMMANDS_NOT_RUN = "These commands were not run on any device, so review them before you enter them."
+PREAMBLE_TITLE = "Shell functions"
+PREAMBLE_NOTE = (
+    "Paste this into a root shell on each host, and again in every new session. It changes no file."
+)
+_NO_PREAMBLE = Preamble()
+
+
+def overview_lines(runbook: Runbook) -> Iterator[str]:
+    """Yield the list of steps. A procedure without commands gets its timeline instead."""
+    if not runbook.has_commands:
+        yield from _timeline_lines(runbook)
+        return
+    yield f"{runbook.title}:"
+    for step in runbook.steps:
+        yield f"  {step.number}. {step.text}"
+    if not runbook.steps:
+        yield "  OLD and NEW have the same settings."
+    if runbook.save:
+        yield f"  Then save the configuration of {join_names(_devices(runbook.save))}."
+    if runbook.restarts and runbook.trial.is_rehearsed:
+        yield (
+            f"  As a final test, the rehearsal restarted corosync on {count(runbook.restarts, 'node')} in "
+            "turn, and each one rejoined."
+        )
+
+
+def _timeline_lines(runbook: Runbook) -> Iterator[str]:
+    problem = "the new state is faulty" if runbook.trial.is_safe else "not safe"
+    yield f"{runbook.title} ({problem}, so the commands are omitted):"
+    steps = runbook.steps
+    for step in steps:
+        at_s = step.result.slot.at_s - steps[0].result.slot.at_s
+        yield f"  {step.number}. {step.text} (at {at_s} s)"
+        for line in _effect_lines(step):
+            yield f"       {line}"
+
+
+def _effect_lines(step: RunbookStep) -> Iterator[str]:
+    yield f"Interruption: {step.interruption}"
+    if step.deadline:
+        yield f"DEADLINE: {step.deadline}"
+    for health, text in step.impaired:
+        yield f"Then {health}: {text}"
+    for remark in step.result.remarks:
+        yield f"Note: {remark}"
+    if step.result.harm:
+        yield f"NOT SAFE: {step.result.harm}"
+
+
+def procedure_lines(runbook: Runbook, width: int | None) -> Iterator[str]:
+    """Yield the steps, the way back and the shell functions. ``width`` applies to the prose."""
+    steps = runbook.steps
+    if steps:
+        yield from wrap_lines(("", COMMANDS_NOT_RUN), width)
+    functions = runbook.preamble_block
+    if functions:
+        hosts = join_names(functions.devices)
+        yield from wrap_lines([f"Before step 1, paste the shell functions at the end on {hosts}."], width)
+    for step in steps:
+        yield ""
+        yield from step_lines(step, f"Step {step.number} of {len(steps)}", width, runbook.preamble)
+    if runbook.save:
+        yield ""
+        yield "== Save the switch configurations =="
+        yield "Do this only when all checks have passed."
+        yield from _block_lines(runbook.save, "On", width, runbook.preamble)
+    if steps:
+        yield ""
+        yield from _way_back_lines(runbook, width)
+    if functions:
+        yield ""
+        yield f"== {PREAMBLE_TITLE} for {join_names(functions.devices)} =="
+        yield from wrap_lines([PREAMBLE_NOTE], width)
+        yield ""
+        yield from functions.lines
+
+
+def step_lines(
+    step: RunbookStep, label: str, width: int | None = None, preamble: Preamble = _NO_PREAMBLE
+) -> Iterator[str]:
+    """Yield the effects, the commands and the checks of one step, without the functions in ``preamble``."""
+    yield f"== {label}: {step.text} =="
+    yield from wrap_lines(_effect_lines(step), width)
+    yield from _block_lines(step.commands, "On", width, preamble)
+    checks, commits = split_checks(step)
+    yield from _block_lines(checks, f"After {step.wait_s} s, check on", width, preamble)
+    yield from _block_lines(commits, "Confirm the change on", width, preamble)
+
+
+def split_checks(step: RunbookStep) -> tuple[list[CommandBlock], list[CommandBlock]]:
+    """Return the checks of a step, and the final commits that keep its changes if the checks pass."""
+    blocks = step.instructions.checks
+    if not blocks:
+        return [], []
+    commits = {block.lines for block in confirmations(step.result.slot.transition)}
+    return (
+        [block for block in blocks if block.lines not in commits],
+        [block for block in blocks if block.lines in commits],
+    )
+
+
+def _way_back_lines(runbook: Runbook, width: int | None) -> Iterator[str]:
+    yield "== Way back =="
+    if any(step.rollback for step in runbook.steps):
+        # Each way back is a whole procedure, so their commands would multiply the length of the report.
+        prose = ["The commands of these steps are in the output of --write-steps, --html and --json."]
+        for step in runbook.steps:
+            way_back = "; ".join(step.way_back) or "nothing to undo"
+            prose.append(f"From step {step.number} ({step.rollback_status}): {way_back}")
+        yield from wrap_lines(prose, width)
+        return
+
+    yield from wrap_lines([describe_way_back(runbook)], width)
+    for step in reversed(runbook.steps):
+        yield from _block_lines(step.undo, f"Undo step {step.number} on", width, runbook.preamble)
+
+
+def describe_way_back(runbook: Runbook) -> str:
+    """Return the introduction to the commands that undo the steps."""
+    text = "Undo the steps in reverse order, beginning with the last one that you started."
+    if runbook.save:
+        text += " If you have saved a switch's configuration, save it again afterwards."
+    return f"{text} This order was not rehearsed; --rollback rehearses the way back."
+
+
+def _block_lines(
+    blocks: Sequence[CommandBlock], lead: str, width: int | None, preamble: Preamble
+) -> Iterator[str]:
+    for block in blocks:
+        yield ""
+        yield f"-- {lead} {join_names(block.devices)}{block_label(block)} --"
+        yield from wrap_lines(block.notes, width)
+        if block.kind is CommandKind.MANUAL:
+            yield from block.lines
+            continue
+        if block.notes:
+            yield ""
+        yield from preamble.shorten(block)
+        if block.expected or block.unexpected:
+            yield ""
+            yield from expectation_lines(block)
+
+
+def block_label(block: CommandBlock) -> str:
+    """Return the qualification that follows the devices in the heading of a block, or an empty string."""
+    if block.kind is CommandKind.MANUAL:
+        return ", by hand"
+    return "" if block.is_tested else ", UNTESTED commands"
+
+
+def expectation_lines(block: CommandBlock) -> Iterator[str]:
+    """Yield the lines that the output of a switch's check must and must not contain."""
+    for verb, lines in (("must", block.expected), ("must not", block.unexpected)):
+        if lines:
+            yield f"The output {verb} contain:"
+            for line in lines:
+                yield f"    {line}"
+
+
+def _devices(blocks: Sequence[CommandBlock]) -> list[str]:
+    names: dict[str, None] = {}
+    for block in blocks:
+        names.update(dict.fromkeys(block.devices))
+    return list(names)

@@ -1,0 +1,22 @@
+"""Compare the start of a rehearsal with the archives and the status output in OLD."""
+
+from __future__ import annotations
+
+from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.changes.needs.start_comparison import start_mismatches
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction
+from multicast_harness._internal.rollouts.rehearsal.lab_daemon import has_hidden_split
+from multicast_harness._internal.rollouts.rehearsal.rehearser import ProcedureTrial
+
+_KEEP_CONNECTIONS = frozenset({StepAction.FIREWALL, StepAction.SHARED_FIREWALL})
+
+
+def compare_start(trial: ProcedureTrial, old: Site) -> list[Assumption]:
+    """Return an assumption if the start of a trial contradicts OLD. The start of a lab takes precedence."""
+    start = trial.scenario.assessments[0]
+    measured = None if has_hidden_split(start.state) else trial.results[0].symptom
+    actions: set[StepAction] = set()
+    for transition in trial.procedure.transitions:
+        actions.update(operation.action for operation in transition.step.operations)
+    return start_mismatches(start, old, keeps_connections=actions <= _KEEP_CONNECTIONS, measured=measured)

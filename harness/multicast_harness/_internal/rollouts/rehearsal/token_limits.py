@@ -1,0 +1,63 @@
+"""Limit the rotations of corosync's token, which account for most of a rehearsal's CPU time."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.changes.needs.state import SiteState
+from multicast_harness._internal.replica.site_replica import SOURCE
+from multicast_harness._internal.site.cluster import ClusterConfig
+from multicast_harness._internal.site.linux_commands import LinuxCommand, parse_command
+
+_IDLE_ROTATIONS = 8
+"""The rotations after the last message, which are 30 by default.
+
+A node requests a missing message after five rotations, so the first retransmission is not delayed.
+"""
+_PACKETS_PER_NODE_S = 100
+"""The packet rate of a card, for each node of the cluster. Join messages need a fifth of this rate."""
+_BURST_PACKETS = 200
+_OVERHEAD_BYTES = 10_000
+"""The bytes that are added to the size of each packet, so that a byte rate limits the number of packets."""
+FEWER_ROTATIONS = AssumptionCode.REPLICA_STAND_IN.assumption(
+    file=SOURCE, reason=f"an idle ring holds its token after {_IDLE_ROTATIONS} rotations instead of 30"
+)
+PACED_TOKEN = AssumptionCode.REPLICA_STAND_IN.assumption(
+    file=SOURCE, reason="the nodes limit their UDP packet rate, so a broken ring passes its token more slowly"
+)
+
+
+def idle_rotation_section(config: ClusterConfig, states: Sequence[SiteState]) -> str:
+    """Return the section of corosync.conf that makes a ring hold its token soon after the last message.
+
+    The result is empty if the number of rotations matters, because the file has a setting that counts them,
+    or because a firewall limits the rate of packets in any state of the rollout.
+    """
+    times = config.times
+    counts = (times.seqno_unchanged_const, times.miss_count_const, times.fail_recv_const)
+    if any(count is not None for count in counts):
+        return ""
+    for state in states:
+        firewalls = (state.firewall(host) for host in state.hosts)
+        if any(firewall and firewall.has_rate_limit for firewall in firewalls):
+            return ""
+    return f"totem {{\n  seqno_unchanged_const: {_IDLE_ROTATIONS}\n}}\n"
+
+
+def pacing_commands(card: str, node_count: int) -> list[LinuxCommand]:
+    """Return the commands that limit the rate of UDP packets on a card, by queueing them.
+
+    While only some nodes receive multicast, the token can circulate without a pause until a timer expires.
+    Links have no latency in virtual time, so it would make 10,000 rotations per second. A working ring stays
+    far below the limit.
+    """
+    rate_bits = _PACKETS_PER_NODE_S * node_count * _OVERHEAD_BYTES * 8
+    burst_bytes = _BURST_PACKETS * _OVERHEAD_BYTES
+    limit = f"rate {rate_bits} burst {burst_bytes} cburst {burst_bytes} overhead {_OVERHEAD_BYTES}"
+    lines = (
+        f"tc qdisc add dev {card} root handle 1: htb",
+        f"tc class add dev {card} parent 1: classid 1:1 htb {limit} quantum {_OVERHEAD_BYTES}",
+        f"tc filter add dev {card} parent 1: protocol all u32 match ip protocol 17 0xff flowid 1:1",
+    )
+    return [parse_command(line) for line in lines]

@@ -1,0 +1,87 @@
+"""Find the assumptions that an audit adds, and the ignored settings that may decide a failure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.plan.assumed_delays import assumed_without_tree
+from multicast_harness._internal.plan.resolve.device_names import chassis_of
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.search.audit.failures import Inventory
+from multicast_harness._internal.search.audit.model import Failure, FailureKind
+from multicast_harness._internal.search.audit.returns import blocking_ports
+from multicast_harness._internal.search.audit.site import AuditedNetwork
+from multicast_harness._internal.site.port_trees import FORWARD_DELAY_S, USUAL_ROOT_TIMERS
+
+_TIMELINE = "the timeline is ignored, so the network is audited in its initial state"
+_TRAFFIC = "other traffic is ignored"
+_CONGESTION = "other traffic is ignored, although it could use up a rate limit after a failure"
+_WITHOUT_FAILOVER = frozenset(
+    {FailureKind.NODE, FailureKind.QUORUM_DEVICE, FailureKind.QUERIER, FailureKind.ROUTER}
+)
+
+
+def deciding_settings(
+    failure: Failure, assumptions: Iterable[Assumption], inventory: Inventory
+) -> tuple[Assumption, ...]:
+    """Return the ignored failover settings that may prevent the harm which a failure does in the model."""
+    devices: set[str] = set()
+    if set(failure.kinds) <= _WITHOUT_FAILOVER:
+        return ()
+    if set(failure.devices) <= set(inventory.switches) or len(failure.kinds) > 1:
+        # Any other switch may react to a failure in the fabric, and so may a dual-homed host.
+        devices.update(inventory.switches, inventory.dual_homed)
+    elif failure.kinds[0] in {FailureKind.LINK_DOWN, FailureKind.LINK_SILENT}:
+        return ()  # The link of a host without a bond has no substitute.
+    devices.update(failure.devices)
+    if failure.kinds == (FailureKind.SWITCH,):
+        devices.difference_update(failure.devices)
+    return tuple(assumption for assumption in assumptions if assumption.parameter("failover") in devices)
+
+
+def audit_assumptions(
+    original: LoadedVariant, site: AuditedNetwork, inventory: Inventory
+) -> Iterator[Assumption]:
+    """Yield the assumptions that matter only when components fail, or that the audit itself makes."""
+    if original.scenario.timeline:
+        yield _assume(original, ("timeline",), AssumptionCode.TIMELINE_IGNORED, _TIMELINE)
+    if len(original.scenario.traffic) > 1:
+        if _has_rate_limit(site):
+            yield _assume(original, ("traffic",), AssumptionCode.CONGESTION_IGNORED, _CONGESTION)
+        else:
+            yield _assume(original, ("traffic",), AssumptionCode.TRAFFIC_IGNORED, _TRAFFIC)
+    yield from _possibly_shared_cables(site, inventory)
+    yield from assumed_without_tree(site.variant, inventory.switches)
+    if any(port.delay_s >= 2 * FORWARD_DELAY_S for port in blocking_ports(site, inventory)):
+        yield _assume(original, ("network",), AssumptionCode.ROOT_TIMERS, USUAL_ROOT_TIMERS)
+
+
+def _has_rate_limit(site: AuditedNetwork) -> bool:
+    configs = (config for switch in site.plan.switches for _, config in switch.behaviour.items())
+    impairments = (impairment for end in site.plan.impaired for impairment in end.impairments)
+    return any(config.storm_control for config in configs) or any(item.rate_bit_s for item in impairments)
+
+
+def _possibly_shared_cables(site: AuditedNetwork, inventory: Inventory) -> Iterator[Assumption]:
+    """Yield an assumption for each node whose tagged interfaces may be VLANs of one physical interface."""
+    ports: dict[tuple[str, str], set[str]] = {}
+    for switch in site.network.switches:
+        for port in switch.ports:
+            if port.tagged and not port.label and switch.chassis in inventory.switches:
+                ports.setdefault((inventory.device_of(port.peer), switch.chassis), set()).add(port.peer)
+    for (node, switch_name), peers in ports.items():
+        if node in inventory.nodes and len({chassis_of(peer) for peer in peers}) > 1:
+            reason = (
+                "tagged interfaces are assumed to have separate cables; if they share a cable or a bond, "
+                "connect them to the same named port"
+            )
+            loc = ("network", "nodes", node)
+            yield _assume(site.variant, loc, AssumptionCode.LINK_PORTS, reason, f"{node} on {switch_name}")
+
+
+def _assume(
+    variant: LoadedVariant, loc: Iterable[str], code: AssumptionCode, reason: str, text: str = ""
+) -> Assumption:
+    where = variant.where(tuple(loc), key=True)
+    return code.assumption(file=str(where.file), line=where.line, text=text, reason=reason)

@@ -1,0 +1,271 @@
+"""Run an audit: check the baseline, simulate each failure, and test remedies for the harmful failures."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import closing
+from dataclasses import dataclass, field, replace
+
+from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.engine.batch.coordinator import Batch, PlanFactory
+from multicast_harness._internal.engine.runner.cached_assumptions import restore_paths
+from multicast_harness._internal.errors import HarnessError, ScenarioError
+from multicast_harness._internal.plan.relevance import relevant_assumptions
+from multicast_harness._internal.plan.types.conditional import without_folder
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.search.audit import coverage, reproduction
+from multicast_harness._internal.search.audit.failures import Inventory, pairs_of
+from multicast_harness._internal.search.audit.impact import (
+    Observation,
+    describe,
+    describe_idle_nodes,
+    observe,
+)
+from multicast_harness._internal.search.audit.model import AuditResult, Failure, Finding, Remedy, Trial
+from multicast_harness._internal.search.audit.remedies import Adviser, Candidate, remedy_change
+from multicast_harness._internal.search.audit.returns import returns_of
+from multicast_harness._internal.search.audit.site import AuditedNetwork, read_site
+from multicast_harness._internal.search.fix.verification import Verification, verify
+from multicast_harness._internal.testing.trial import GENERATED
+from multicast_harness._internal.verdict import Claim, Context, can_hide_failure
+
+OnProgress = Callable[[int, int, str], None]
+"""A function that receives the number of finished predictions, their current total, and a description."""
+
+
+def audit(
+    variant: LoadedVariant,
+    *,
+    cluster: str | None = None,
+    fencing: str | None = None,
+    max_pause_s: float | None = None,
+    pairs: bool = False,
+    batch: Batch | None = None,
+    on_progress: OnProgress | None = None,
+) -> AuditResult:
+    """Predict the effect of every single failure on a scenario's cluster, and rank the harmful failures.
+
+    ``cluster`` names the cluster if there are several, and ``fencing`` replaces its fencing policy. A
+    delivery pause is harmful if it exceeds ``max_pause_s``, whose default allows for the pause that a node
+    crash causes. If ``pairs`` is true, the failures that are harmless alone are also tried in pairs.
+
+    After a KeyboardInterrupt, return the results so far. Raises AuditError or ScenarioError for unusable
+    input, and HostError if a Dask cluster fails.
+    """
+    site = read_site(variant, cluster, fencing)
+    limit_s = site.default_max_pause_s if max_pause_s is None else max_pause_s
+    return _Audit(variant, site, limit_s, batch or Batch(), on_progress).run(pairs=pairs)
+
+
+@dataclass(slots=True)
+class _Group:
+    """A group of similar harmful failures, and the state of the search for their remedy."""
+
+    trials: list[Trial]
+    candidates: tuple[Candidate, ...]
+    remedy: Candidate | None = None
+    fixed: list[Trial] = field(default_factory=list)
+    """The trials for which the remedy is verified."""
+
+
+class _Audit:
+    """One audit in progress. The attributes always hold a consistent partial result."""
+
+    def __init__(
+        self,
+        original: LoadedVariant,
+        site: AuditedNetwork,
+        max_pause_s: float,
+        batch: Batch,
+        on_progress: OnProgress | None,
+    ) -> None:
+        self._site = site
+        self._max_pause_s = max_pause_s
+        self._batch = batch
+        self._on_progress = on_progress
+        self._inventory = Inventory(site)
+        self._failures = self._inventory.failures()
+        self._baseline = site.plan_for(None)
+        self._common = [
+            *relevant_assumptions(self._baseline),
+            *coverage.audit_assumptions(original, site, self._inventory),
+        ]
+        """The assumptions that apply to every trial."""
+        self._occasional: set[Assumption] = set()
+        self._healthy: Observation | None = None
+        self._trials: list[Trial] = []
+        self._groups: list[_Group] | None = None
+        self._done = self._total = 0
+
+    def run(self, *, pairs: bool) -> AuditResult:
+        """Run the audit to its end or until the user interrupts it."""
+        try:
+            self._check_baseline()
+            if not self._unhealthy():
+                self._try(self._failures)
+                harmless = [trial.failure for trial in self._trials if trial.impact and not trial.severity]
+                returns = tuple(returns_of(self._trials, self._site, self._inventory))
+                self._failures += returns
+                self._try(returns)
+                if pairs:
+                    self._failures += (added := pairs_of(harmless))
+                    self._try(added)
+                self._groups = self._group()
+                self._find_remedies(self._groups)
+        except KeyboardInterrupt:
+            return self._result(is_interrupted=True)
+        return self._result(is_interrupted=False)
+
+    def _predict(self, plan_of: PlanFactory, texts: Sequence[str]) -> Iterator[Observation | HarnessError]:
+        self._total += len(texts)
+        with closing(self._batch.answers(observe, plan_of, len(texts))) as answers:
+            for text, answer in zip(texts, answers, strict=True):
+                self._done += 1
+                yield answer
+                if self._on_progress is not None:
+                    self._on_progress(self._done, self._total, text)
+
+    def _check_baseline(self) -> None:
+        self._healthy = self._batch.answer(observe, self._baseline)
+        self._common += restore_paths(self._healthy.assumptions, self._baseline)
+
+    def _unhealthy(self) -> tuple[str, ...]:
+        if self._healthy is None:
+            return ()
+        impact = self._healthy.impact
+        is_harmed = bool(impact.severity(self._max_pause_s))
+        return self._healthy.problems or ((describe(impact),) if is_harmed else ())
+
+    def _try(self, failures: Sequence[Failure]) -> None:
+        texts = [failure.text for failure in failures]
+        answers = self._predict(lambda index: self._site.plan_for(failures[index]), texts)
+        for failure, answer in zip(failures, answers, strict=True):
+            self._trials.append(self._trial(failure, answer))
+
+    def _trial(self, failure: Failure, answer: Observation | HarnessError) -> Trial:
+        if isinstance(answer, HarnessError):
+            reason = answer.problems[0].message if isinstance(answer, ScenarioError) else str(answer)
+            return Trial(failure=failure, impact=None, doubt=f"the failure cannot be simulated: {reason}")
+        own = self._record_assumptions(answer)
+        context = Context(Claim.AUDIT, uses_multicast=self._site.uses_multicast)
+        doubts = (item.reason for item in own if can_hide_failure(item, context))
+        severity = answer.impact.severity(self._max_pause_s)
+        # An idle node arms its watchdog as soon as an HA guest moves to it.
+        idle_doubt = "" if severity else describe_idle_nodes(answer.impact)
+        return Trial(
+            failure=failure,
+            impact=answer.impact,
+            severity=severity,
+            ignored=coverage.deciding_settings(failure, self._common, self._inventory) if severity else (),
+            doubt=failure.doubt or next(doubts, "") or idle_doubt,
+        )
+
+    def _record_assumptions(self, answer: Observation) -> list[Assumption]:
+        """Store and return the assumptions of a prediction that do not apply to every trial."""
+        common = set(map(without_folder, self._common))
+        own = [assumption for assumption in answer.assumptions if assumption not in common]
+        self._occasional.update(own)
+        return own
+
+    def _group(self) -> list[_Group]:
+        """Rank the harmful failures, and group those that have the same kind, severity and remedies."""
+        adviser = Adviser(self._site, self._inventory)
+        groups: dict[object, _Group] = {}
+        for trial in sorted((trial for trial in self._trials if trial.severity), key=_rank):
+            candidates = adviser.candidates(trial)
+            if trial.ignored:  # A simulation without these settings cannot confirm a remedy.
+                candidates = (replace(candidates[-1], edits=()),)
+            texts = tuple(candidate.text for candidate in candidates)
+            key = trial.failure.kinds, trial.severity, bool(trial.ignored), texts
+            groups.setdefault(key, _Group([], candidates)).trials.append(trial)
+        return list(groups.values())
+
+    def _find_remedies(self, groups: Sequence[_Group]) -> None:
+        """Try each group's candidate remedies on its worst failure, and the first that works on the rest."""
+        for turn in range(max((len(group.candidates) for group in groups), default=0)):
+            tests = [
+                (group, candidate, group.trials[0])
+                for group in groups
+                for candidate in group.candidates[turn : turn + 1]
+                if group.remedy is None and candidate.edits
+            ]
+            self._verify(tests)
+        self._verify(
+            [(group, group.remedy, trial) for group in groups if group.remedy for trial in group.trials[1:]]
+        )
+
+    def _verify(self, tests: Sequence[tuple[_Group, Candidate, Trial]]) -> None:
+        """Repeat each trial with a candidate remedy, and record the remedies that are verified."""
+
+        def plan_of(index: int) -> Plan:
+            _, candidate, trial = tests[index]
+            return self._site.revised(candidate.edits).plan_for(trial.failure)
+
+        texts = [f"remedy for {trial.failure.name}" for _, _, trial in tests]
+        for (group, candidate, before), answer in zip(tests, self._predict(plan_of, texts), strict=True):
+            if not isinstance(answer, Observation) or answer.problems:
+                continue
+            severity = answer.impact.severity(self._max_pause_s)
+            doubt = before.failure.doubt or describe_idle_nodes(answer.impact)
+            after = Trial(failure=before.failure, impact=answer.impact, severity=severity, doubt=doubt)
+            if verify(before.status, after.status) is Verification.VERIFIED:
+                group.remedy = candidate
+                group.fixed.append(before)
+                self._record_assumptions(answer)
+
+    def _finding(self, group: _Group) -> Finding:
+        worst, remedy = group.trials[0], group.remedy
+        assert worst.impact is not None
+        advice = remedy or group.candidates[-1]
+        text = advice.text
+        repaired = None if remedy is None else self._site.revised(remedy.edits)
+        remaining = tuple(trial.failure for trial in group.trials if remedy and trial not in group.fixed)
+        change = remedy_change(advice, self._site, repaired)
+        return Finding(
+            trials=tuple(group.trials),
+            effect=describe(worst.impact),
+            remedy=Remedy(text=text, is_simulated=remedy is not None, remaining=remaining, change=change),
+            scenario=reproduction.scenario_text(self._site, worst, self._max_pause_s, text, repaired),
+        )
+
+    def _result(self, *, is_interrupted: bool) -> AuditResult:
+        site, unhealthy = self._site, self._unhealthy()
+        common = tuple(
+            replace(item, line=0) if item.file == str(GENERATED) else item
+            for item in dict.fromkeys(self._common)
+        )
+        harmless = (trial.impact for trial in self._trials if not trial.severity)
+        depends_on_policy = not self._trials or any(impact is None or impact.may_fence for impact in harmless)
+        context = Context(
+            Claim.AUDIT, uses_multicast=site.uses_multicast, depends_on_policy=depends_on_policy
+        )
+        doubts = tuple(item for item in common if can_hide_failure(item, context))
+        # An assumption about a generated step has no line in the user's files.
+        located = restore_paths(self._occasional, self._baseline)
+        generated = self._occasional.difference(map(without_folder, located))
+        others = sorted({replace(item, file=str(GENERATED), line=0) for item in generated}, key=str)
+        return AuditResult(
+            cluster=site.cluster.name,
+            nodes=site.cluster.hosts,
+            fencing="" if site.cluster.fencing is None else site.cluster.fencing.kind.value,
+            max_pause_s=self._max_pause_s,
+            observed_s=site.observed_s,
+            planned=0 if unhealthy else len(self._failures),
+            unhealthy=unhealthy,
+            dead_links=() if self._healthy is None else self._healthy.impact.dead_links,
+            dead_link_notes=() if self._healthy is None else self._healthy.impact.dead_link_notes,
+            trials=tuple(self._trials),
+            findings=tuple(map(self._finding, self._group() if self._groups is None else self._groups)),
+            doubts=doubts,
+            assumptions=(*(item for item in common if item not in doubts), *located, *others),
+            is_interrupted=is_interrupted,
+        )
+
+
+def _rank(trial: Trial) -> tuple[bool, int, int, int, bool]:
+    """Return a sort key that puts verified results first, then single failures, then the most harmful."""
+    impact = trial.impact
+    assert impact is not None
+    harmed = {*impact.fenced, *impact.at_risk, *impact.without_quorum, *impact.separated}
+    return bool(trial.ignored), len(trial.failure.kinds), -trial.severity, -len(harmed), impact.recovers

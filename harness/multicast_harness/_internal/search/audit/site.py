@@ -1,0 +1,225 @@
+"""Reduce a scenario to its network and one cluster, and derive a scenario for each failure."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
+
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.errors import ExitCode, HarnessError
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.link_aggregation import SLOW_TIMEOUT_S
+from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
+from multicast_harness._internal.plan.build import build, build_network
+from multicast_harness._internal.plan.topology.network import PlannedNetwork
+from multicast_harness._internal.plan.types.fencing import FencingKind, FencingPolicy
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.scenario.sections.tools import CorosyncUse
+from multicast_harness._internal.scenario.source import Data, closest
+from multicast_harness._internal.search.audit.model import Failure
+from multicast_harness._internal.site_options import NO_FENCING
+from multicast_harness._internal.testing.trial import Edit, duration, edited, fencing_section
+
+_CONSENSUS_FACTOR = 1.2
+_FORMATION_S = 15.0
+"""The time allowed for healthy nodes to find each other, form a ring and connect to the quorum device."""
+_PAUSE_MARGIN_S = 3.0
+_ROUNDS = 3
+"""The number of consecutive ring changes that the observation period allows for."""
+
+
+class AuditError(HarnessError):
+    """Raised when a scenario does not identify one cluster to audit."""
+
+    exit_code = ExitCode.BAD_INPUT
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ResolvedScenario:
+    """A scenario variant with its plan and its planned devices."""
+
+    variant: LoadedVariant
+    plan: Plan
+    network: PlannedNetwork
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class AuditedNetwork(ResolvedScenario):
+    """A network with one cluster and no other traffic, timeline or expectations."""
+
+    cluster: PlanCorosync
+
+    @property
+    def node_loss_s(self) -> float:
+        """The duration of the pause after a node crash: the token timeout plus the consensus timeout."""
+        configs = [self.cluster.on(host) for host in self.cluster.hosts]
+        tokens_s = [replace(config, differing=()).token_s for config in configs]
+        return max(
+            token_s + (config.times.consensus_s or _CONSENSUS_FACTOR * token_s)
+            for config, token_s in zip(configs, tokens_s, strict=True)
+        )
+
+    @property
+    def default_max_pause_s(self) -> float:
+        """The longest harmless pause. It allows for a node crash, but is capped to rule out fencing."""
+        safe_s = FencingPolicy(kind=FencingKind.PROXMOX).safe_s
+        return min(float(math.ceil(self.node_loss_s + _PAUSE_MARGIN_S)), safe_s)
+
+    @property
+    def fails_at_s(self) -> float:
+        """The time at which each failure is injected. A healthy cluster has formed by then.
+
+        In a multicast cluster, the failure follows a periodic query and its reports. Damage that only the
+        next query repairs then lasts for nearly the whole query interval.
+        """
+        started_s = max(host.starts_s for host in self.plan.hosts)
+        if started_s:  # the port of a host that starts late may block first
+            delays = (port.delay for switch in self.network.switches for port in switch.ports)
+            started_s += max((delay.delay_s for delay in delays if delay is not None), default=0.0)
+        formed_s = started_s + _FORMATION_S + self.node_loss_s
+        queriers = self.queriers() if self.uses_multicast else []
+        if not queriers:
+            return float(math.ceil(formed_s))
+        querier = min(queriers, key=lambda config: int(config.address) or math.inf)
+        answered_s = querier.start_delay_s + querier.max_response_s + 1
+        answered_s += (querier.startup_query_count - 1) * querier.startup_query_interval_s
+        rounds = max(0, math.ceil((formed_s - answered_s) / querier.query_interval_s))
+        return float(math.ceil(answered_s + rounds * querier.query_interval_s))
+
+    def queriers(self) -> list[QuerierConfig]:
+        """Return the configurations of the initially enabled queriers for the cluster's IP version."""
+        dialect = Dialect.of(self.cluster.group)
+        switches = (switch.behaviour.get(dialect) for switch in self.plan.switches)
+        hosts = (host.querier.get(dialect) for host in self.plan.hosts)
+        found = [config.querier for config in switches if config is not None and config.querier is not None]
+        return found + [own.config for own in hosts if own is not None and own.on]
+
+    @property
+    def updelay_s(self) -> float:
+        """The longest time for which a bond postpones the use of a recovered link."""
+        bonds = [bond.written for bond in self.network.bonds]
+        bonds += (aggregate.written for aggregate in self.network.aggregates)
+        return max((bond.updelay for bond in bonds), default=0.0)
+
+    @property
+    def uses_multicast(self) -> bool:
+        """Whether snooping can affect the cluster's traffic, directly or through an overlay."""
+        configs = map(self.cluster.on, self.cluster.hosts)
+        return bool(self.plan.vxlans) or any(config.transport.needs_multicast for config in configs)
+
+    @property
+    def observed_s(self) -> float:
+        """The length of the observation period after each failure.
+
+        The network needs time to react, the ring then needs time to change, and a watchdog needs time to
+        expire. Each phase can start only when the previous phase has finished. A short watchdog timeout does
+        not shorten the period, because a stall must still have time to exceed its limit.
+        """
+        tree, device = self.network.tree, self.cluster.quorum.device
+        network_s = SLOW_TIMEOUT_S if self.network.aggregates else 0.0
+        network_s += 0.0 if tree is None else tree.change_over_s
+        network_s += self._snooping_s() if self.uses_multicast else 0.0
+        cluster_s = _ROUNDS * self.node_loss_s + (0.0 if device is None else device.sync_timeout_s)
+        policies = (self.cluster.fencing, FencingPolicy(kind=FencingKind.PROXMOX))
+        watchdog_s = max(policy.expiry_s[1] for policy in policies if policy is not None)
+        return float(math.ceil(network_s + cluster_s + watchdog_s))
+
+    def _snooping_s(self) -> float:
+        """Return the time needed for the querier state and all memberships to expire on the switches."""
+        configs = [config for switch in self.plan.switches for _, config in switch.behaviour.items()]
+        querier_s = [
+            max(config.router_port_interval_s, config.other_querier_interval_s) for config in configs
+        ]
+        return max(querier_s, default=0.0) + max((c.membership_interval_s for c in configs), default=0.0)
+
+    def revised(self, edits: Iterable[Edit]) -> AuditedNetwork:
+        """Return a copy of the site with the edits applied. Raises ScenarioError if they are invalid."""
+        return _site(edited(self.variant, edits), self.cluster.name)
+
+    def timeline(self, failure: Failure) -> list[Data]:
+        """Return the timeline steps that inject a failure."""
+        returns_at = duration(self.fails_at_s + failure.returns_after_s)
+        steps: list[Data] = [{"at": duration(self.fails_at_s), **step} for step in failure.steps]
+        return steps + [{"at": returns_at, **step} for step in failure.recovery]
+
+    def ends_at_s(self, failure: Failure | None) -> float:
+        """Return the end of the observation period, which begins again when a recovered link is used."""
+        if failure is None:
+            return self.fails_at_s + self.observed_s
+        delay_s = max((port.delay_s for port in failure.blocking_ports), default=0.0)
+        if failure.recovery:
+            delay_s = max(delay_s, self.updelay_s)
+        return self.fails_at_s + failure.returns_after_s + delay_s + self.observed_s
+
+    def plan_for(self, failure: Failure | None) -> Plan:
+        """Return the plan that simulates a failure, or the baseline plan if ``failure`` is None.
+
+        The first expectation checks the cluster at the time of the failure. Raises ScenarioError if the
+        failure cannot be simulated.
+        """
+        start, end = duration(self.fails_at_s), duration(self.ends_at_s(failure))
+        healthy: dict[str, Data] = {"cluster": self.cluster.name, "ring": "whole", "quorate": "all"}
+        last: dict[str, Data] = {"cluster": self.cluster.name, "at": end, "since": start}
+        # Tracing the cause of a failed expectation is slow, so only the baseline has a strict final check.
+        last |= {**healthy, "new_rings": 0} if failure is None else {"new_rings": {"at_least": 0}}
+        last |= {"fenced": "none"} if failure is None and self.cluster.fencing else {}
+        edits: list[Edit] = [
+            (("duration",), duration(self.ends_at_s(failure) + 1)),
+            (("timeline",), [] if failure is None else self.timeline(failure)),
+            (("expect",), [{**healthy, "at": duration(self.fails_at_s - 1)}, last]),
+        ]
+        return build(edited(self.variant, edits))
+
+
+def read_site(
+    variant: LoadedVariant, cluster: str | None = None, fencing: str | None = None
+) -> AuditedNetwork:
+    """Reduce a scenario to its network and the named cluster, which defaults to the only cluster.
+
+    ``fencing`` replaces the cluster's fencing policy. Raises AuditError or ScenarioError.
+    """
+    traffic = variant.scenario.traffic
+    name = _choose([name for name, use in traffic.items() if isinstance(use, CorosyncUse)], cluster, variant)
+    edits: list[Edit] = [((key,), None) for key in ("timeline", "expect", "duration", "role", "quirk")]
+    edits += [(("traffic", other), None) for other in traffic if other != name]
+    edits += [(("traffic", name, key), None) for key in ("start", "stop", "starts")]
+    written = variant.scenario.assumptions or ()
+    kept = [
+        entry
+        for entry in written
+        if not (fencing and entry.as_assumption().code is AssumptionCode.FENCING_POLICY)
+    ]
+    if len(kept) < len(written):
+        edits.append((("assumptions",), [dict[str, Data](entry.as_assumption().as_data()) for entry in kept]))
+    site = _site(edited(variant, edits), name)
+    policy = site.cluster.fencing
+    if not fencing or (policy is not None and policy.kind.value == fencing):
+        return site
+    section = None if fencing == NO_FENCING else fencing_section(fencing, site.cluster.device_sync_timeout_s)
+    return _site(edited(site.variant, [(("traffic", name, "fencing"), section)]), name)
+
+
+def _site(variant: LoadedVariant, name: str) -> AuditedNetwork:
+    plan = build(variant)
+    cluster = next(tool for tool in plan.tools if tool.name == name)
+    assert isinstance(cluster, PlanCorosync)
+    return AuditedNetwork(variant=variant, plan=plan, network=build_network(variant), cluster=cluster)
+
+
+def _choose(clusters: Sequence[str], wanted: str | None, variant: LoadedVariant) -> str:
+    if not clusters:
+        raise AuditError(
+            "there is no corosync cluster to audit; pass a corosync.conf with the configurations, or add an "
+            'entry such as "ring: {corosync: all}" to the traffic of the scenario'
+        )
+    if wanted is None and len(clusters) > 1:
+        raise AuditError(
+            f"{variant.file} has several clusters; select one with --cluster: {', '.join(clusters)}"
+        )
+    if wanted is not None and wanted not in clusters:
+        hint = closest(wanted, clusters) or f"; available: {', '.join(clusters)}"
+        raise AuditError(f'unknown cluster "{wanted}"{hint}')
+    return wanted or clusters[0]

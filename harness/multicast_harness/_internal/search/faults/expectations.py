@@ -1,0 +1,170 @@
+"""A subject of the fault search whose invariant is the expectations of a scenario."""
+
+from __future__ import annotations
+
+import shutil
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+
+from multicast_harness import shipped
+from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.engine.common.programs import default_settings
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.engine.runner.dispatch import Runs
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.engine.runner.request import RunRequest
+from multicast_harness._internal.errors import ArgumentError, ScenarioError
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.types import expected
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.types.programs import ProgramCheck
+from multicast_harness._internal.reporting.text.terminal import render
+from multicast_harness._internal.scenario.loader import BASE, SUFFIX, LoadedVariant, load, revise_variant
+from multicast_harness._internal.scenario.model import Environment
+from multicast_harness._internal.scenario.source import APPENDED, Mapping, merge, parse, to_data
+from multicast_harness._internal.search.faults.baseline import run_baseline
+from multicast_harness._internal.search.faults.schedule import Schedule, Trial, save_schedule, timeline
+from multicast_harness._internal.search.faults.space import Faults, FaultSpace
+from multicast_harness._internal.testing.scenario_data import BlockList, dump_scenario
+from multicast_harness._internal.testing.trial import duration
+
+_GENERATED = Path("fault schedule")
+_DEFAULT_WINDOW = (0.1, 0.5)
+"""The default window as fractions of the evaluated time, which leaves room for start-up and recovery."""
+
+
+class ScenarioSubject:
+    """Runs a scenario with additional steps. ``request`` has the original plan and the lab's options."""
+
+    def __init__(self, variant: LoadedVariant, request: RunRequest, faults: Faults) -> None:
+        plan = request.plan
+        if not plan.expectations:
+            raise ArgumentError("scenario", f'{plan.name} has no invariant; add an "expect" section')
+        # A fault after the last expectation could not fail the run, but would count as covered.
+        last_s = min(plan.duration_s, max(map(_end_s, plan.expectations)))
+        if faults.window is not None and faults.window[1] > last_s:
+            raise ArgumentError("window", f"the window must end by {last_s:g} s, when the expectations end")
+        start_s, end_s = (round(share * last_s, 3) for share in _DEFAULT_WINDOW)
+        self.space = FaultSpace(variant, plan, faults, (start_s, end_s))
+        self.space.set_programs(_daemons(plan))
+        self._environment: Environment | None = None
+        self._variant = variant
+        self._request = request
+        self._settings = f"seed: {plan.seed}\nduration: {duration(plan.duration_s)}\n"
+        """The keys that a saved scenario needs to repeat a run."""
+        if plan.programs and request.backend.startswith(backends.VIRTUAL):
+            self._settings += f"date: {default_settings(Path(), planned_date=plan.date).start_date}\n"
+        self._warnings = build(self._with_faults(())).warnings
+        self._saved: dict[Schedule, Path] = {}
+
+    def run(self, schedule: Schedule, label: str) -> Trial:
+        """Run a schedule, from its regression test if it has been saved."""
+        if not schedule and self._request.plan.programs:
+            return run_baseline(partial(self._run_without_faults, label), self._variant.scenario.environment)
+        return self._run(schedule, label)
+
+    def _run_without_faults(self, label: str, environment: Environment) -> Trial:
+        self._environment = environment
+        return self._run((), label)
+
+    def _run(self, schedule: Schedule, label: str) -> Trial:
+        saved = self._saved.get(schedule)
+        try:
+            plan = build(load(saved).variant(BASE) if saved else self._with_faults(schedule))
+        except ScenarioError as error:
+            return Trial(schedule=schedule, problem=error.problems[0].message, is_skipped=True)
+        # A step without effect means that the scenario's own timeline changes the same link or querier.
+        if not saved and (conflicts := [found for found in plan.warnings if found not in self._warnings]):
+            return Trial(schedule=schedule, problem=conflicts[0].message, is_skipped=True)
+        outcome = self._execute(plan, label)
+        failed = [index for index, verdict in enumerate(outcome.verdicts) if verdict.status is Status.FAILED]
+        trial = Trial(schedule=schedule, assumptions=outcome.assumptions, environment=self._environment)
+        if outcome.status is Status.PASSED:
+            if outcome.folder is not None:
+                shutil.rmtree(outcome.folder, ignore_errors=True)
+            return trial
+        report = render(
+            plan,
+            outcome.verdicts,
+            run_folder=outcome.folder,
+            replay=outcome.replay if saved or not schedule else "",
+            colour=False,
+            real_s=outcome.real_s,
+            backend=outcome.backend,
+            impairments=outcome.impairments,
+            remarks=outcome.remarks,
+        ).rstrip()
+        if outcome.status is Status.FAILED:
+            return replace(trial, failures=tuple(failed), report=report, folder=outcome.folder)
+        return replace(trial, problem=report)
+
+    def save(self, schedule: Schedule) -> Path:
+        """Save the scenario with a schedule's steps beside the original, where its relative paths work."""
+        data = to_data(self._with_faults(()).tree)
+        assert isinstance(data, dict)
+        for key in ("topology", "role"):  # the tree contains the expanded network
+            data.pop(key, None)
+        plan = self._request.plan
+        own_steps = data.pop("timeline")
+        assert isinstance(own_steps, list)
+        text = f"# A failure that the fault search found in {plan.name}.\n{dump_scenario(data)}"
+        text += dump_scenario({"timeline": BlockList(own_steps)}) if own_steps else "timeline:\n"
+        text += "".join(f"- {step}\n" for step in timeline(schedule))
+        is_bundled = plan.file.resolve().is_relative_to(shipped.folder("scenarios").resolve())
+        directory = Path() if is_bundled else plan.file.parent
+        prefix = f"{plan.name.removesuffix(f'::{BASE}').replace('::', '-')}-"
+        self._saved[schedule] = save_schedule(schedule, text, directory, prefix, SUFFIX)
+        return self._saved[schedule]
+
+    def _with_faults(self, schedule: Schedule) -> LoadedVariant:
+        settings = self._settings + (f"environment: {self._environment}\n" if self._environment else "")
+        changes = parse(f"{settings}timeline: [{', '.join(timeline(schedule))}]", _GENERATED)
+
+        def append(tree: Mapping) -> Mapping:
+            merged = merge(tree, changes, append=APPENDED)
+            assert isinstance(merged, Mapping)
+            return merged
+
+        return revise_variant(self._variant, early=lambda tree: tree, late=append)
+
+    def _execute(self, plan: Plan, label: str) -> Outcome:
+        if self._request.backend == backends.MODEL:
+            outcome = predict(plan).outcome
+        else:
+            with Runs(jobs=1) as runs:
+                runs.submit(label, replace(self._request, plan=plan, suffix=f"-{label}"))
+                outcome = runs.wait(label)
+        if outcome.interrupted:
+            raise KeyboardInterrupt
+        if outcome.error is not None:
+            raise outcome.error
+        return outcome
+
+
+def _daemons(plan: Plan) -> list[tuple[str, str]]:
+    """Return the host and the name of each program that is meant to run throughout the scenario."""
+    temporary = {(action.target, action.program.name) for action in plan.actions if action.program}
+    for expectation in plan.expectations:
+        if isinstance(expectation, expected.ExpectProgram) and expectation.check is ProgramCheck.EXITS:
+            temporary.update((host, expectation.program) for host in expectation.hosts)
+    started = (program for program in plan.programs if program.autostart and not program.may_exit)
+    return [
+        (program.host, program.name) for program in started if (program.host, program.name) not in temporary
+    ]
+
+
+def _end_s(expectation: expected.Expectation) -> float:
+    """Return the last time that an expectation evaluates."""
+    match expectation:
+        case expected.ExpectTables() | expected.ExpectCluster() | expected.ExpectConnections():
+            return expectation.at_s
+        case expected.ExpectQueries() | expected.ExpectProgram():
+            return expectation.until_s
+        case expected.ExpectFound():
+            return expectation.by_s
+        case expected.ExpectReport():
+            return expectation.ended_by_s
+        case _:
+            return expectation.subject.until_s

@@ -1,0 +1,212 @@
+"""Lists the candidate changes for the network of a scenario.
+
+Changes that are already in place or that cannot have any effect are omitted.
+"""
+
+from __future__ import annotations
+
+import json
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import dataclass
+from itertools import chain
+
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.scenario.sections.network import Link, Network
+from multicast_harness._internal.search.fix.cluster_candidates import setting_changes
+from multicast_harness._internal.search.fix.failover_candidates import failover_changes
+from multicast_harness._internal.search.fix.firewall_candidates import firewall_changes
+from multicast_harness._internal.search.fix.model import CandidateChange, Change, Place, Risk
+from multicast_harness._internal.search.fix.port_candidates import port_changes
+from multicast_harness._internal.search.fix.switch_candidates import switch_changes
+from multicast_harness._internal.search.fix.traffic_candidates import (
+    cluster_changes,
+    group_changes,
+    packet_size_changes,
+    ttl_changes,
+)
+
+__all__ = ["CandidateChange", "Change", "Place", "Risk", "candidate_changes"]
+_ACCEPT_BRIDGED = "-I FORWARD -m physdev --physdev-is-bridged -j ACCEPT"
+_MANY_MEMBERSHIPS = 1000
+
+
+def candidate_changes(variant: LoadedVariant, plan: Plan) -> tuple[CandidateChange, ...]:
+    """Return all candidate changes for a network, lowest risk first."""
+    network = variant.scenario.network
+    found = chain(
+        switch_changes(network, plan),
+        port_changes(variant, plan),
+        _bridge_changes(network),
+        host_changes(network, plan),
+        failover_changes(network, plan),
+        vlan_changes(network),
+        ttl_changes(variant, plan),
+        cluster_changes(variant, plan),
+        setting_changes(plan),
+        packet_size_changes(variant),
+        group_changes(variant, plan),
+    )
+    return tuple(sorted(found, key=lambda move: move.risk))
+
+
+# Candidate fixes for the hosts' Linux bridges.
+#
+# The changes address a querier state that is shared between VLANs, and the firewall's FORWARD chain. All
+# nodes of a cluster are normally configured alike, so each candidate changes all affected bridges.
+
+
+def _bridge_changes(network: Network) -> Iterator[CandidateChange]:
+    """Yield the candidate changes for the hosts' bridges."""
+    yield from _snooping_changes(network)
+    yield from _forward_changes(network)
+
+
+def _forward_changes(network: Network) -> Iterator[CandidateChange]:
+    """Propose a firewall rule that accepts bridged packets in the FORWARD chain.
+
+    The rule is needed on hosts where br_netfilter passes bridged packets through that chain.
+    """
+    changes = tuple(
+        (("network", section, name, "forward_firewall", "iptables"), json.dumps([*rules, _ACCEPT_BRIDGED]))
+        for section, entries in (("switches", network.switches), ("bridges", network.bridges))
+        for name, bridge in entries.items()
+        if bridge.forward_firewall is not None and (rules := bridge.forward_firewall.iptables)
+    )
+    if changes:
+        text = (
+            "accept bridged packets in the FORWARD chain for "
+            f"{', '.join(str(place[2]) for place, _ in changes)}"
+        )
+        yield CandidateChange(text=text, risk=Risk.NONE, changes=changes)
+
+
+def _snooping_changes(network: Network) -> Iterator[CandidateChange]:
+    """Propose per-VLAN snooping, disabling the bridges' queriers, and disabling snooping."""
+    shared = {
+        ("network", section, name): bridge
+        for section, entries in (("switches", network.switches), ("bridges", network.bridges))
+        for name, bridge in entries.items()
+        if bridge.vlan_snooping is False and bridge.snooping is not False
+    }
+    if not shared:
+        return
+    names = ", ".join(place[-1] for place in shared)
+    queriers = [place for place, bridge in shared.items() if bridge.querier]
+    no_queriers: tuple[Change, ...] = tuple(((*place, "querier"), "off") for place in queriers)
+    if queriers:
+        text = f"disable the querier on {', '.join(place[-1] for place in queriers)}"
+        yield CandidateChange(text=text, risk=Risk.NONE, changes=no_queriers)
+    if all(bridge.vlan_aware for bridge in shared.values()):
+        # The kernel stops the bridge-wide querier when per-VLAN snooping is enabled.
+        changes = (*(((*place, "vlan_snooping"), "on") for place in shared), *no_queriers)
+        yield CandidateChange(text=f"enable per-VLAN snooping on {names}", risk=Risk.NONE, changes=changes)
+    yield CandidateChange(
+        text=f"disable snooping on {names}",
+        risk=Risk.SOME,
+        changes=tuple(((*place, "snooping"), "off") for place in shared),
+        about="every guest then receives all multicast that reaches its host in its VLAN",
+    )
+
+
+# Candidate changes on nodes: kernel settings, interfaces and firewalls.
+
+
+def host_changes(network: Network, plan: Plan | None = None) -> Iterator[CandidateChange]:
+    """Yield the candidate changes for the nodes. ``plan`` provides the clusters' port numbers."""
+    for name, nodes in network.nodes.items():
+        loc = ("network", "nodes", name)
+        if nodes.rp_filter == 1:
+            change = ((*loc, "rp_filter"), "2")
+            yield CandidateChange(
+                text=f"use loose reverse path filtering on {name}", risk=Risk.NONE, changes=(change,)
+            )
+        if not nodes.has_default_route:
+            change = ((*loc, "default_route"), "null")
+            yield CandidateChange(text=f"add a default route on {name}", risk=Risk.SOME, changes=(change,))
+        for nic in nodes.nics or ():
+            if nic != nodes.default_nic:
+                change = ((*loc, "default_route"), nic)
+                yield CandidateChange(
+                    text=f"move the default route of {name} to {nic}", risk=Risk.SOME, changes=(change,)
+                )
+        if nodes.querier is not None and nodes.count is None:
+            highest = network.subnet[-2]
+            text = f"change the address of {name} to {highest} so that the routers win the querier election"
+            yield CandidateChange(text=text, risk=Risk.SOME, changes=(((*loc, "address"), str(highest)),))
+        if nodes.igmp_version is not None:
+            change = ((*loc, "igmp_version"), "null")
+            yield CandidateChange(
+                text=f"stop forcing the IGMP version on {name}", risk=Risk.NONE, changes=(change,)
+            )
+        if nodes.igmp_max_memberships is not None:
+            change = ((*loc, "igmp_max_memberships"), str(_MANY_MEMBERSHIPS))
+            text = f"allow {_MANY_MEMBERSHIPS} group memberships per socket on {name}"
+            yield CandidateChange(text=text, risk=Risk.NONE, changes=(change,))
+    yield from firewall_changes(network.nodes, plan)
+
+
+# Candidate changes that move node ports to another VLAN.
+#
+# A node that is not in the same VLAN as most other nodes cannot reach those nodes.
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Port:
+    """The VLAN assignment of the switch ports that connect a bridge or a set of ``count`` identical nodes.
+
+    ``place`` is the location of the VLAN setting in the scenario file, and ``words`` holds the templates for
+    the setting's new value.
+    """
+
+    name: str
+    vlan: int
+    place: Place
+    words: tuple[str, ...] = ("{vlan}",)
+    count: int = 1
+
+
+def vlan_changes(network: Network) -> Iterator[CandidateChange]:
+    """Yield a change for each node or host bridge that is not in the most common VLAN."""
+    ports = [*_nodes(network), *_bridges(network)]
+    counted: Counter[int] = Counter()
+    for port in ports:
+        counted[port.vlan] += port.count
+    if len(counted) < 2:
+        return
+    (most, count), (_, next_count) = counted.most_common(2)
+    for port in ports if count > next_count else ():
+        if port.vlan != most:
+            written = [word.format(vlan=most) for word in port.words]
+            value = json.dumps(written) if len(written) > 1 else written[0]
+            yield CandidateChange(
+                text=f"move {port.name} to VLAN {most}", risk=Risk.NONE, changes=((port.place, value),)
+            )
+
+
+def _nodes(network: Network) -> Iterator[_Port]:
+    for name, node in network.nodes.items():
+        if node.vlan is not None and not node.tagged:
+            place = ("network", "nodes", name, "vlan")
+            yield _Port(name=name, vlan=node.vlan, place=place, count=node.count or 1)
+
+
+def _bridges(network: Network) -> Iterator[_Port]:
+    for index, link in enumerate(network.links if isinstance(network.links, tuple) else ()):
+        if isinstance(link, Link) and link.vlan is not None:
+            bridge = next((end for end in link.between if _has_no_vlans(network, end)), link.between[1])
+            yield _Port(name=bridge, vlan=link.vlan, place=("network", "links", index, "vlan"))
+    for section in ("switches", "bridges"):
+        for name, switch in getattr(network, section).items():
+            ends = [end.rpartition(".") for end in switch.bond.on] if switch.bond is not None else []
+            vlans = {vlan for _, _, vlan in ends if vlan.isdecimal()}
+            if len(vlans) == 1:
+                words = tuple(f"{on}.{{vlan}}" for on, _, _ in ends)
+                place = ("network", section, name, "bond", "on")
+                yield _Port(name=name, vlan=int(vlans.pop()), place=place, words=words)
+
+
+def _has_no_vlans(network: Network, name: str) -> bool:
+    found = network.switches.get(name) or network.bridges.get(name)
+    return found is not None and not found.vlans

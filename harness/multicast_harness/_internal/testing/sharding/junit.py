@@ -1,0 +1,76 @@
+"""Format runs as a JUnit file, with the test names that pytest uses.
+
+The format has no standard. These are the elements that pytest writes (xunit2) and that GitLab and Jenkins
+read. The class name is the file's path with dots as separators.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Sequence
+from xml.etree import ElementTree as ET
+
+from multicast_harness._internal.reporting.html.target import Kind
+from multicast_harness._internal.reporting.text.assumptions import block
+from multicast_harness._internal.testing.sharding.record import RunResult
+
+KIND = Kind(name="JUnit file", mark="<testsuite", starts=(b"<",))
+_ELEMENTS = {
+    "failed": "failure",
+    "inconclusive": "failure",
+    "unverified": "failure",
+    "error": "error",
+    "interrupted": "error",
+    "missing": "error",
+    "skipped": "skipped",
+    "xfailed": "skipped",
+}
+_COUNTS = {"failure": "failures", "error": "errors", "skipped": "skipped"}
+_ILLEGAL = re.compile("[^\\t\\n\\r\\x20-\\ud7ff\\ue000-\\ufffd\\U00010000-\\U0010ffff]")
+"""Characters that XML 1.0 cannot represent (section 2.2)."""
+
+
+def junit(ran: Sequence[RunResult]) -> str:
+    """Return the JUnit XML document for these runs."""
+    cases = [_case(run) for run in ran]
+    found = [element.tag for case in cases for element in case]
+    suite = ET.Element(
+        "testsuite",
+        {count: str(found.count(tag)) for tag, count in _COUNTS.items()},
+        name="mcast",
+        tests=str(len(cases)),
+        time=_seconds(run.real_s for run in ran),
+    )
+    suite.extend(cases)
+    root = ET.Element("testsuites", name="mcast")
+    root.append(suite)
+    ET.indent(root)
+    return f'<?xml version="1.0" encoding="utf-8"?>\n{ET.tostring(root, encoding="unicode")}\n'
+
+
+def _case(run: RunResult) -> ET.Element:
+    path, _, name = run.name.rpartition("::")
+    case = ET.Element(
+        "testcase",
+        classname=_legal(path.replace("/", ".")),
+        name=_legal(name + run.suffix),
+        time=_seconds([run.real_s]),
+    )
+    if assumptions := run.result.assumptions:
+        properties = ET.SubElement(case, "properties")
+        for assumption in assumptions:
+            ET.SubElement(properties, "property", name="assumption", value=_legal(str(assumption)))
+    if (tag := _ELEMENTS.get(run.result.state)) is not None:
+        element = ET.SubElement(case, tag, message=_legal(run.result.reason))
+        element.text = _legal(run.text or run.result.reason)
+    if assumptions:  # GitLab does not show properties.
+        ET.SubElement(case, "system-out").text = _legal("\n".join(block(assumptions)))
+    return case
+
+
+def _legal(text: str) -> str:
+    return _ILLEGAL.sub(lambda found: f"#x{ord(found[0]):02X}", text)
+
+
+def _seconds(values: Iterable[float]) -> str:
+    return f"{sum(values):.3f}"

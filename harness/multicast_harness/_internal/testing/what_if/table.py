@@ -1,0 +1,181 @@
+"""Format what-if results as a table, with a row per combination of values and a column per expectation.
+
+This module performs no I/O.
+"""
+
+from __future__ import annotations
+
+import csv
+import io
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.plan.types.model import Origin
+from multicast_harness._internal.reporting.text.assumptions import block, counted
+from multicast_harness._internal.reporting.text.colour import Painter
+from multicast_harness._internal.scenario.file_names import scenario_stem
+from multicast_harness._internal.scenario.source import to_data
+from multicast_harness._internal.terminal import wrap_lines
+from multicast_harness._internal.testing.what_if.answer import Cell, Row
+from multicast_harness._internal.testing.what_if.question import Question
+from multicast_harness._internal.text import count
+
+_GAP = "  "
+_REFUSED = "refused"
+_MAX_CELL_WIDTH = 40
+"""The maximum cell width on a terminal. CSV and JSON output is not truncated."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ResultTable:
+    """A what-if analysis and its result rows. Some rows are missing if the analysis was interrupted."""
+
+    question: Question
+    rows: tuple[Row, ...]
+
+    @property
+    def name(self) -> str:
+        """The name of the variant as it appears in reports."""
+        variant = self.question.variant
+        return f"{scenario_stem(variant.file.name)}::{variant.name}"
+
+    @property
+    def expectations(self) -> tuple[Origin, ...]:
+        """The expectations that form the table columns.
+
+        All rows have the same expectations, except that the row of a rejected combination has no
+        expectations.
+        """
+        return next((row.expectations for row in self.rows if not row.refusal), ())
+
+    @property
+    def assumptions(self) -> tuple[Assumption, ...]:
+        """The assumptions of all rows in the what-if table, without duplicates."""
+        return tuple(dict.fromkeys(assumption for row in self.rows for assumption in row.assumptions))
+
+    @property
+    def is_refused(self) -> bool:
+        """Whether every combination of values was rejected, so that no prediction was made."""
+        return bool(self.rows) and all(row.refusal for row in self.rows)
+
+
+def text(
+    answered: ResultTable, *, colour: bool, all_assumptions: bool = False, width: int | None = None
+) -> str:
+    """Format the table for a terminal: a numbered list of expectations, then one line per combination.
+
+    The text above and below the table is wrapped to ``width``.
+    """
+    columns = answered.expectations
+    size = count(len(answered.rows), "combination")
+    lines = [f"{answered.name}  {size}"]
+    lines += wrap_lines((f"  {number}: {_heading(where)}" for number, where in enumerate(columns, 1)), width)
+    head = [axis.path.text for axis in answered.question.axes] + [str(n) for n in range(1, len(columns) + 1)]
+    body = [
+        [_short(cell) for cell in ([value.text for value in row.setting] + _words(row, len(columns)))]
+        for row in answered.rows
+    ]
+    widths = [max(map(len, column)) for column in zip(head, *body, strict=True)]
+    lines.append(_line(head, widths))
+    painter = Painter(on=colour)
+    marks_rows = not all(row.assumptions for row in answered.rows if not row.refusal)
+    for row, cells in zip(answered.rows, body, strict=True):
+        bad = [False] * len(row.setting) + _bad(row, len(columns))
+        mark = f"{_GAP}*" if marks_rows and row.assumptions else ""
+        lines.append(_line(cells, widths, bad, painter) + mark)
+    rows = "the rows marked *" if marks_rows else "these results"
+    heading = f"{rows} depend on {counted(answered.assumptions)}:"
+    below = block(answered.assumptions, show_all=all_assumptions, heading=heading)
+    lines += wrap_lines((f"  {line}" for line in below), width)
+    return "\n".join(lines)
+
+
+def as_csv(tables: Sequence[ResultTable]) -> str:
+    """Return one CSV table (RFC 4180) for all variants, with a column for each distinct expectation."""
+    axes = [axis.path.text for axis in tables[0].question.axes]
+    columns = list(dict.fromkeys(_heading(where) for table in tables for where in table.expectations))
+    out = io.StringIO()
+    writer = csv.writer(out, lineterminator="\n")
+    writer.writerow(["variant", *axes, *columns])
+    for table in tables:
+        own = [_heading(where) for where in table.expectations]
+        for row in table.rows:
+            cells_by_heading = dict(zip(own, _words(row, len(own)), strict=True))
+            values = [value.text for value in row.setting]
+            writer.writerow(
+                [table.question.variant.name, *values, *(cells_by_heading.get(name, "") for name in columns)]
+            )
+    return out.getvalue()
+
+
+def as_data(tables: Sequence[ResultTable]) -> dict[str, Any]:
+    """Return all tables as JSON-compatible data. Keys may be added later but will not change meaning."""
+    question = tables[0].question
+    return {
+        "file": str(question.variant.file),
+        "vary": [axis.path.text for axis in question.axes],
+        "variants": [_table_data(table) for table in tables],
+    }
+
+
+def _table_data(table: ResultTable) -> dict[str, Any]:
+    axes = [axis.path.text for axis in table.question.axes]
+    return {
+        "variant": table.question.variant.name,
+        "expectations": [
+            {"file": str(where.file), "line": where.line, "text": where.text} for where in table.expectations
+        ],
+        "rows": [
+            {
+                "setting": dict(zip(axes, (to_data(value.node) for value in row.setting), strict=True)),
+                "refusal": row.refusal or None,
+                "outcomes": [_cell_data(cell) for cell in row.cells],
+                "assumptions": [assumption.as_data() for assumption in row.assumptions],
+            }
+            for row in table.rows
+        ],
+    }
+
+
+def _cell_data(cell: Cell) -> dict[str, Any]:
+    first = cell.first_wrong
+    return {
+        "status": cell.status.value,
+        "figure": cell.figure,
+        "expected": cell.expected,
+        "got": cell.got,
+        "first_wrong": None
+        if first is None
+        else {"sender": first.sender, "receiver": first.receiver, "at_s": first.at_s, "what": first.what},
+        "cause": cell.cause,
+    }
+
+
+def _heading(where: Origin) -> str:
+    return f"{where.file.name}:{where.line}  {' '.join(where.text.split())}"
+
+
+def _words(row: Row, columns: int) -> list[str]:
+    return [_REFUSED] * columns if row.refusal else [cell.text for cell in row.cells]
+
+
+def _short(cell: str) -> str:
+    return cell if len(cell) <= _MAX_CELL_WIDTH else f"{cell[: _MAX_CELL_WIDTH - 3].rstrip()}..."
+
+
+def _bad(row: Row, columns: int) -> list[bool]:
+    return [True] * columns if row.refusal else [cell.status is not Status.PASSED for cell in row.cells]
+
+
+def _line(
+    cells: Sequence[str], widths: Sequence[int], bad: Sequence[bool] = (), painter: Painter | None = None
+) -> str:
+    """Format one line. Failed cells are coloured after padding, so that the columns stay aligned."""
+    padded = [f"{cell:{width}}" for cell, width in zip(cells, widths, strict=True)]
+    padded[-1] = padded[-1].rstrip()
+    if painter is not None:
+        padded = [painter.wrong(text) if wrong else text for text, wrong in zip(padded, bad, strict=True)]
+    return f"  {_GAP.join(padded)}".rstrip()

@@ -1,0 +1,25 @@
+"""The list of causes agrees with the definitions in the topic modules."""
+
+from importlib import import_module
+from pkgutil import walk_packages
+
+from multicast_harness._internal.diagnosis import topics
+from multicast_harness._internal.diagnosis.causes import DEFINITIONS
+from multicast_harness._internal.diagnosis.rule_types import CauseDefinition
+from multicast_harness._internal.diagnosis.topics.simulation import PredictedFailures
+
+
+def test_every_defined_cause_is_listed_once():
+    defined = []
+    for module in walk_packages(topics.__path__, f"{topics.__name__}."):
+        values = vars(import_module(module.name)).values()
+        defined += [value.kind.key for value in values if isinstance(value, CauseDefinition)]
+    assert sorted(defined) == sorted({definition.kind.key for definition in DEFINITIONS})
+    assert len(defined) == len(DEFINITIONS)
+
+
+def test_a_prediction_supports_only_its_own_cause():
+    rules = [rule for definition in DEFINITIONS for rule in definition.rules]
+    predictions = [rule for rule in rules if isinstance(rule.find, PredictedFailures)]
+    assert predictions
+    assert [rule for rule in predictions if rule.find.cause != rule.cause] == []

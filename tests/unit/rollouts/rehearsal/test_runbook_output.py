@@ -1,0 +1,177 @@
+"""The text of a runbook, and the folder of its steps."""
+
+import shutil
+import subprocess
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+from multicast_harness import HarnessError, rehearse
+from multicast_harness._internal.changes.change_check.gate import ChangeCheck
+from multicast_harness._internal.changes.needs.catalogue import QUORUM
+from multicast_harness._internal.changes.needs.delivery import Health
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.rollouts.procedures.instructions.model import Instructions
+from multicast_harness._internal.rollouts.procedures.instructions.shell import MISSING_FUNCTIONS
+from multicast_harness._internal.rollouts.rehearsal import runbook
+from multicast_harness._internal.rollouts.rehearsal.page import RunbookTimeline, format_page
+from multicast_harness._internal.rollouts.rehearsal.runbook_text import COMMANDS_NOT_RUN
+
+pytestmark = pytest.mark.slow
+
+EXAMPLE = Path(__file__).parents[4] / "examples/rollout"
+
+
+@pytest.fixture(scope="module")
+def offered():
+    """A rollout whose best order is not safe, with a safe procedure."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(ChangeCheck, "networks", ())
+        return rehearse(EXAMPLE / "running", EXAMPLE / "planned", lab=False)
+
+
+@pytest.fixture
+def example(tmp_path, monkeypatch):
+    shutil.copytree(EXAMPLE, tmp_path, dirs_exist_ok=True)
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(ChangeCheck, "networks", ())
+
+
+def test_report_opens_with_the_verdict_and_lists_the_steps_before_any_command(offered):
+    lines = list(offered.lines())
+
+    assert lines[0] == lines[-1] == offered.verdict
+    first_command = lines.index(COMMANDS_NOT_RUN)
+    for step in offered.procedure.steps:
+        assert f"  {step.number}. {step.text}" in lines[:first_command]
+
+
+def test_text_and_page_have_the_steps_before_the_shell_functions(offered):
+    for output in ("\n".join(offered.lines()), format_page(offered)):
+        assert output.rindex(MISSING_FUNCTIONS) < output.index("await() {")
+
+
+def state_at(bands, position):
+    """Return the state of the last band that is painted at a position."""
+    return [band.state for band in bands if band.x <= position < band.x + band.width][-1]
+
+
+def test_chart_shows_a_predicted_fencing_only_for_its_node_and_step(offered):
+    timeline = RunbookTimeline(offered.runbook)
+    (_, safe), (_, unsafe) = timeline.columns
+
+    assert {state_at(bands, safe.x) for bands in timeline.lanes.values()} == {"healthy"}
+    states = [state_at(timeline.lanes[title], unsafe.x + 1) for title in ("hv1", "hv2", "hv3", "quorum")]
+    assert states == ["fenced", "healthy", "healthy", "broken"]
+
+
+def test_chart_shows_a_repaired_need_as_broken_until_the_nodes_have_quorum(offered):
+    start, repair = offered.procedure.trial.results[:2]
+    broken = {name: replace(need, health=Health.BROKEN) for name, need in start.needs.items()}
+    middle_s = (repair.slot.at_s + repair.slot.end_s) / 2
+    repair = replace(
+        repair, inquorate={node: [(repair.slot.at_s, middle_s)] for node in ("hv1", "hv2", "hv3")}
+    )
+    trial = replace(offered.procedure.trial, results=(replace(start, needs=broken), repair))
+
+    lanes = RunbookTimeline(runbook.Runbook.of("Repair", trial, {}, is_end_state_sound=True)).lanes
+
+    for title in ("hv1", start.needs[QUORUM].title, start.needs["link0"].title):
+        assert state_at(lanes[title], 250) in {"broken", "inquorate"}
+        assert state_at(lanes[title], 750) == "healthy"
+
+
+def test_text_and_page_state_that_the_commands_were_not_run(offered):
+    assert COMMANDS_NOT_RUN in offered.lines()
+    assert format_page(offered).count(COMMANDS_NOT_RUN) == 1
+
+
+def test_only_the_safe_procedure_has_commands(offered):
+    data = offered.as_data()
+
+    for step in data["runbook"]["steps"]:
+        assert (step["commands"], step["checks"], step["undo"]) == ([], [], [])
+    for step in data["procedure"]["steps"]:
+        assert bool(step["commands"] and step["checks"] and step["undo"]) is not step["is_final_restart"]
+    assert (bool(data["runbook"]["save"]), bool(data["procedure"]["save"])) == (False, True)
+
+
+def test_commands_are_neither_wrapped_nor_indented_on_a_narrow_terminal(offered):
+    text = "\n".join(offered.lines(width=30))
+
+    preamble = offered.procedure.preamble
+    assert text.count("\n".join(("", *preamble.lines, ""))) == 1
+    for step in offered.procedure.steps:
+        for block in (*step.commands, *step.instructions.checks, *step.undo):
+            assert "\n".join(("", *preamble.shorten(block), "")) in text
+
+
+def test_text_and_page_define_each_function_once(offered):
+    for output in ("\n".join(offered.lines()), format_page(offered)):
+        assert output.count("guard_file() {") == output.count("await() {") == 1
+        assert output.count("sha256sum") == 1
+
+
+def test_json_and_scripts_need_no_preamble(offered, tmp_path):
+    offered.write_steps(tmp_path / "steps")
+    scripts = [script.read_text() for script in (tmp_path / "steps").rglob("*.sh")]
+    for step in offered.as_data()["procedure"]["steps"]:
+        for block in (*step["commands"], *step["check_commands"], *step["undo"]):
+            assert "body" not in block
+            scripts.append("\n".join(block["lines"]))
+
+    assert not any(MISSING_FUNCTIONS in script for script in scripts)
+    for function in offered.procedure.preamble.functions:
+        name = function.source.partition("(")[0]
+        callers = [script for script in scripts if f"\n{name} " in script or f"# {name}" in script]
+        assert callers
+        assert all(script.count(function.source) == 1 for script in callers)
+
+
+def test_folder_has_valid_scripts_and_the_files_of_each_step(offered, tmp_path):
+    offered.write_steps(tmp_path / "steps")
+
+    folders = sorted(path for path in (tmp_path / "steps").iterdir() if path.name[0].isdecimal())
+    assert len(folders) == len(offered.procedure.steps)
+    for folder, step in zip(folders, offered.procedure.steps, strict=True):
+        assert len(list((folder / "apply").iterdir())) == sum(len(block.devices) for block in step.commands)
+    for script in (tmp_path / "steps").rglob("*.sh"):
+        subprocess.run(["bash", "-n", script], check=True)
+    (installed,) = (tmp_path / "steps").glob("*/files/hv1/etc/network/interfaces")
+    assert installed.read_bytes() == (EXAMPLE / "planned/hv1/etc/network/interfaces").read_bytes()
+
+
+def test_faulty_end_state_has_no_commands_and_no_folder(example):
+    shutil.copytree("running", "faulty")
+    shutil.copy("planned/elm.cfg", "faulty/elm.cfg")
+
+    result = rehearse("running", "faulty", lab=False)
+
+    assert result.safe_runbook is None
+    assert "configure terminal" not in "\n".join(result.lines()) + format_page(result)
+    with pytest.raises(HarnessError):
+        result.write_steps("steps")
+    assert not Path("steps").exists()
+
+
+def test_rehearsed_way_back_has_commands_in_the_folder(example):
+    arguments = ["running", "--step", "stop corosync on hv1", "--step", "start corosync on hv1"]
+
+    code = execute(["rehearse", *arguments, "--no-lab", "--rollback", "--write-steps", "steps"])
+
+    assert code == ExitCode.UNVERIFIED
+    assert list(Path("steps").glob("1-*/rollback/1-start-corosync-on-hv1/apply/1-hv1.sh"))
+
+
+def test_folder_of_the_input_is_rejected_before_the_rehearsal(example):
+    assert execute(["rehearse", "running", "planned", "--write-steps", "planned"]) == ExitCode.BAD_INPUT
+
+
+def test_change_that_no_command_performs_is_not_rehearsed(example, monkeypatch):
+    complete = rehearse("running", step=["restart corosync on hv1"], lab=False)
+    monkeypatch.setattr(runbook, "step_instructions", lambda *_: Instructions(obstacles=("no command",)))
+
+    incomplete = rehearse("running", step=["restart corosync on hv1"], lab=False)
+
+    assert len(incomplete.unapplied) == len(complete.unapplied) + 1
