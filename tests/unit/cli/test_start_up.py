@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import subprocess
 import sys
-import tomllib
 from pathlib import Path
 
 import pytest
@@ -12,20 +11,26 @@ from multicast_harness._internal.cli import _COMMANDS
 
 ROOT = Path(__file__).parents[3]
 INTERNAL = "multicast_harness._internal"
-CONTRACTS = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["tool"]["importlinter"]["contracts"]
 PARTS = {
-    contract["name"].removeprefix("Part: "): contract["protected_modules"]
-    for contract in CONTRACTS
-    if contract["name"].startswith("Part: ")
+    *("case", "rollouts", "replica", "changes.change_check", "changes.needs", "changes.tickets"),
+    *("search", "search.faults", "emit", "health", "ingest", "probes", "diagnosis", "collect", "facts"),
+    "testing.calibration",
 }
+"""The packages that a scenario does not need."""
+READING = {"case", "health", "ingest", "diagnosis", "collect", "facts"}
 COMMAND_PARTS = {
-    "collect listen omping ssmping asmping ssmpingd mcfirst tools": {"diagnosis"},
-    "import read": {"import", "diagnosis"},
-    "diagnose": {"import", "diagnosis", "fix and audit"},
-    "audit emit": {"fix and audit"},
-    "fix report": {"fix and audit", "change check"},
-    "search": {"fault search", "fix and audit"},
-    "calibrate": {"calibration"},
+    "collect listen omping ssmping asmping ssmpingd mcfirst tools": {
+        "collect",
+        "probes",
+        "diagnosis",
+        "facts",
+    },
+    "import read": READING,
+    "diagnose": {*READING, "search", "emit"},
+    "audit emit": {"search", "emit"},
+    "fix report": {"search", "emit", "changes.change_check"},
+    "search": {"search", "search.faults", "emit"},
+    "calibrate": {"testing.calibration"},
 }
 """The parts that commands import before they read their input. The other commands import none."""
 OTHER_COMMANDS = " ".join(sorted(set(_COMMANDS) - set(" ".join(COMMAND_PARTS).split())))
@@ -108,13 +113,13 @@ def test_diagnosis_with_fix_and_page_imports_only_what_its_input_needs(tmp_path:
     )
 
     assert {f"{INTERNAL}.emit.differences.junos", f"{INTERNAL}.reporting.diagram.rows"} <= modules
-    unneeded = ("emit.differences.cisco", "change_check.gate", "replica.kernel_state")
-    assert not modules & {*FOR_LABS, *(f"{INTERNAL}.workflows.{name}" for name in unneeded)}
+    unneeded = ("emit.differences.cisco", "changes.change_check.gate", "replica.kernel_state")
+    assert not modules & {*FOR_LABS, *(f"{INTERNAL}.{name}" for name in unneeded)}
 
 
 def parts_of(modules: set[str]) -> set[str]:
     """Return the parts other than the simulator that contain any of the modules."""
-    return {part for part, packages in PARTS.items() if modules.intersection(packages)}
+    return {part for part in PARTS if f"{INTERNAL}.{part}" in modules}
 
 
 @pytest.mark.parametrize(
@@ -130,4 +135,4 @@ def test_loading_a_command_imports_only_its_parts(commands: str, allowed: set[st
     )
     output = subprocess.check_output([sys.executable, "-c", code, *commands.split()], text=True, timeout=60)
 
-    assert parts_of(set(output.split())) <= allowed <= set(PARTS)
+    assert parts_of(set(output.split())) <= allowed <= PARTS
